@@ -102,6 +102,8 @@ public sealed class ClusterRestore(
         var patcher = new BucketPatcher(admin.Nodes, contact, timeout, cancellation);
         var setup = new BucketSetup(patcher, [.. plan.Patches(scopes)]);
         await setup.ValidateAsync(cluster);
+        var linearizable = new LinearizableSetup(admin.Nodes, contact, plan.Linearizable, timeout, cancellation);
+        await linearizable.ValidateAsync(cluster, survey, options);
         if (options.IsDryRun && Protection.WhyNot(cluster.State, destinations) is { } refusal)
             throw new DynamoBadRequestException(refusal);
         var warnings = new List<string>();
@@ -112,6 +114,7 @@ public sealed class ClusterRestore(
             if (options.Bucket is null) warnings.AddRange(await grants.RunAsync(name, backup, steps));
             var owners = cluster.State.Present.Where(member => member.Status != MemberStatus.Joining);
             await setup.ApplyAsync([.. owners.Select(member => member.Id).Except(contents.Down)], steps);
+            await linearizable.ApplyAsync(steps);
         }
 
         var reader = options.Bucket is null && contents.Buckets is { Count: 0 } ? null
@@ -119,7 +122,8 @@ public sealed class ClusterRestore(
         var resume = options.Bucket is null ? "Resume the restore with --merge" : "Run the restore again";
         var tracker = new ClusterTracker(admin.Nodes, contact, cluster, resume, timeout, cancellation);
         var writer = new ReplicaWriter(admin.Nodes, tracker, contents.Down, resume, timeout, cancellation);
-        var restorer = new RecordRestorer(options, survey, reader, writer, Random.NextInt64(1, 1L << 56));
+        var rounds = new RoundWriter(admin.Nodes, tracker, resume, timeout, cancellation);
+        var restorer = new RecordRestorer(options, survey, reader, writer, rounds, Random.NextInt64(1, 1L << 56));
         var step = options.IsDryRun ? "comparing" : "restoring";
         var records = spool?.Complete((share, done) => progress?.Report(new BackupProgress(step, share, done)));
         records ??= RecordsAsync(backup, options, step).Where(item => !IndexBucket.IsEntry(item.Key, indexBuckets));

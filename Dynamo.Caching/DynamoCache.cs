@@ -67,7 +67,13 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
             // Renewals are rare. Repeated conflicts are with other sets, and any of those may win.
             var put = await WriteAsync(key, next, got.Context, conflicts < MaxConflicts, token).ConfigureAwait(false);
             if (put.IsDone) return;
-            if (put.Error is DynamoConditionException) conflicts++;
+            if (put.Error is DynamoConditionException)
+            {
+                // In a linearizable bucket, a write without a condition conflicts too.
+                if (++conflicts == Conflicts.MaxTries) throw put.Error;
+                if (conflicts > MaxConflicts)
+                    await Conflicts.BackOffAsync(ClientClock.Of(client), conflicts, token).ConfigureAwait(false);
+            }
             else if (!Retry.IsTransient(put.Error) || ++failures == MaxFailures) throw put.Error;
             else await new Retry(ClientClock.Of(client), token).BackOffAsync(failures).ConfigureAwait(false);
         }

@@ -36,14 +36,15 @@ public static class BulkWrites
             var settings = (write.Settings ?? RequestSettings.Default) with { OnResent = doubt.Raise };
             if (!write.IsRemove) return client.OverwriteAsync(write.Key, write.Value, settings, cancellation);
             return doubt.IsRaised
-                ? DeleteAgainAsync(write.Key, settings) : client.RemoveAsync(write.Key, settings, cancellation);
+                ? Conflicts.RetryAsync(ClientClock.Of(client), () => DeleteAgainAsync(write.Key, settings), cancellation)
+                : client.RemoveAsync(write.Key, settings, cancellation);
         }
 
         // RemoveAsync would be content to read the tombstone that the failed attempt has left on one replica.
-        async Task DeleteAgainAsync(DynamoKey key, RequestSettings settings)
+        async Task<PutResult> DeleteAgainAsync(DynamoKey key, RequestSettings settings)
         {
             var got = await client.GetAsync(key, RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
-            await client.DeleteAsync(key, got.Context, settings, cancellation).ConfigureAwait(false);
+            return await client.DeleteAsync(key, got.Context, settings, cancellation).ConfigureAwait(false);
         }
 
         void Report(BulkWrite write, BulkOutcome outcome)

@@ -153,6 +153,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     /// <remarks>
     /// The store is always writable, so this is no lock: while nodes disagree on which of them are up, two such puts may both be carried out, and become
     /// siblings. <see cref="PutResult.Condition"/> says how the condition was checked; docs/use/conditional-puts.md says what that guarantees.
+    /// In a linearizable bucket, at most one of them wins (docs/use/linearizable.md).
     /// </remarks>
     /// <inheritdoc cref="PutAsync" path="/param"/>
     /// <exception cref="DynamoConditionException">The key has a value.</exception>

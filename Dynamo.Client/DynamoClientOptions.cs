@@ -80,6 +80,7 @@ public sealed record DynamoClientOptions
     internal string? ProxyDispatcher { get; init; }
 
     /// <summary>How often the client checks whether ring or members have changed. It also checks when a reply shows a change. More than 0.</summary>
+    /// <remarks>While the cluster has a linearizable bucket, the client checks at least every 400 ms.</remarks>
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>

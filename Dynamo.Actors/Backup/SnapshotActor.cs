@@ -45,6 +45,11 @@ internal sealed class SnapshotActor(
     {
         switch (message)
         {
+            case TakeSnapshot when _view.State.AllLinearizable().FirstOrDefault() is { } bucket:
+                Sender.Tell(new AdminRefused(
+                    $"its bucket {bucket} is linearizable, whose backup needs a program of 0.11.0 or later"));
+                break;
+            case TakeLinearizableSnapshot asked: Sender.Tell(Try(() => Take(asked.Take))); break;
             case TakeSnapshot asked: Sender.Tell(Try(() => Take(asked))); break;
             case SnapshotQuery asked: Sender.Tell(Try(() => Find(asked.Id).State)); break;
             case CoverageQuery asked:

@@ -18,6 +18,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(100);
     private readonly RequestContext _context;
+    private readonly LinearizableRequests _linearizable;
     private readonly int _index;
     private ClusterView _alternateView;
     private ulong _stateHash;
@@ -30,6 +31,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     public CoordinatorActor(NodeServices node, int index)
     {
         _context = new RequestContext(node, Context);
+        _linearizable = new LinearizableRequests(_context);
         (_index, _alternateView, _awakeAt) = (index, _context.View, _context.Now);
     }
 
@@ -49,6 +51,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         switch (message)
         {
             case ClientBatch batch: Admit(batch); break;
+            case AdoptRequest adopt: Admit(new ClientBatch([adopt])); break;
             case DotsAssigned assigned: _context.Replicas.Take(assigned); break;
             case AskCompleted completed: _context.Asks.Take(completed); break;
             case Sweep: OnSweep(); break;
@@ -71,7 +74,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         foreach (var call in open.Select(quorum => quorum.Call).Concat(admission.Delegated))
             replies.AddLost(call.Client, call.Request, isBegun: true);
         foreach (var call in admission.Waiting.Concat(admission.Deferred).Concat(admission.HeavyKeys.Waiting)
-            .Concat(_context.Memory.Waiting))
+            .Concat(_context.Memory.Waiting).Concat(_linearizable.Waiting))
             replies.AddLost(call.Client, call.Request, isBegun: false);
         foreach (var request in (message as ClientBatch)?.Requests.Skip(_taken) ?? [])
             replies.AddLost(Sender, request, isBegun: false);
@@ -93,6 +96,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         {
             switch (call.Request)
             {
+                case GetRequest or PutRequest or AdoptRequest when _linearizable.TryStart(call): break;
                 case PutRequest: QuorumPut.Start(_context, call); break;
                 case ListRequest list:
                     _context.Delegate(call, Listing.StartAsync(_context, list), reply => reply!, mayDefer: true);
@@ -115,12 +119,14 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     {
         _isFlushQueued = false;
         while (_context.Admission.TakeWaiting() is { } call) Start(call);
+        _linearizable.Resume();
         QuorumGet.AskSpares(_context);
         _context.QueuedPuts.RelayLate();
         // The next requests await the other replicas first, which takes along the items held back for them.
         (_context.View, _alternateView) = (_alternateView, _context.View);
         var isHolding = !_context.Replicas.Flush(_context.Now) || _context.Admission.Waiting.Count > 0
-            || _context.GetsWithSpares.Count > 0 || _context.Memory.WaitingCount > 0 || _context.QueuedPuts.Count > 0;
+            || _context.GetsWithSpares.Count > 0 || _context.Memory.WaitingCount > 0 || _context.QueuedPuts.Count > 0
+            || _linearizable.HasPaused;
         if (isHolding && !Timers.IsTimerActive(nameof(Flush)))
             Timers.StartSingleTimer(nameof(Flush), new Flush(), Replicas.Linger);
         _context.Replies.Flush(_stateHash, Self);
@@ -133,6 +139,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         _context.Node.Admission.Tick(_context.Now);
         for (var left = admission.Deferred.Count; left > 0; left--) Start(admission.TakeDeferred());
         foreach (var quorum in _context.Quorums.All) quorum.CheckDeadline();
+        _linearizable.CheckDeadlines();
         // The meter adds up the reports, and the limit is the node's.
         var limit = _index == 0 ? _context.Node.Admission.Limit : 0;
         _context.Node.Meter.Report(_index, new CoordinatorLoad(admission.InFlight, limit, _context.Replicas.Depths()));
@@ -154,7 +161,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         var admission = _context.Admission;
         admission.IsDraining = drain.IsOn;
         var open = _context.Quorums.Count + admission.Waiting.Count + admission.Deferred.Count + admission.Delegated.Count
-            + admission.HeavyKeys.WaitingCount + _context.Memory.WaitingCount;
+            + admission.HeavyKeys.WaitingCount + _context.Memory.WaitingCount + _linearizable.WaitingCount;
         Sender.Tell(new DrainState(drain.IsOn, open, HintsHeld: 0));
     }
 

@@ -15,6 +15,7 @@ internal sealed class CoordinatorRouter(IActorRef[] coordinators, CoordinatorRou
     protected override void OnReceive(object message)
     {
         if (message is ClientBatch batch) Route(batch);
+        else if (message is AdoptRequest adopt) Route(new ClientBatch([adopt]));
         else Unhandled(message);
     }
 
@@ -30,7 +31,9 @@ internal sealed class CoordinatorRouter(IActorRef[] coordinators, CoordinatorRou
         }
         foreach (var part in batch.Requests.GroupBy(TargetOf)) Forward(part.Key, new ClientBatch([.. part]));
 
-        int TargetOf(ClientRequest request) => request is PutRequest ? routing.ForPut(request.Key.Token) : forReads;
+        // A forwarded get needs a round, and so its key's turn.
+        int TargetOf(ClientRequest request) =>
+            request is PutRequest or AdoptRequest or { IsForwarded: true } ? routing.ForPut(request.Key.Token) : forReads;
     }
 
     private void Forward(int coordinator, ClientBatch batch)

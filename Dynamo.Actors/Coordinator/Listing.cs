@@ -1,6 +1,7 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Listing;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -34,7 +35,8 @@ internal sealed class Listing(
     // One bucket for each quorum that the listing must meet. The empty name has the default options.
     private static IEnumerable<string> BucketsOf(RequestContext context, ListRequest request) =>
         request is not ({ SpansBuckets: true } or { Bucket: "", Quorum.PR: > 0 }) ? [request.Bucket]
-        : context.View.State.Buckets.Keys.Prepend("").DistinctBy(name => context.OptionsOf(name).Quorum)
+        : context.View.State.Buckets.Keys.Prepend("")
+                .DistinctBy(name => (context.OptionsOf(name).Quorum, context.View.State.IsLinearizable(name)))
             .Union(context.View.State.OpenMoves.Select(move => move.Key));
 
     // A strict listing of the buckets' names meets every bucket's quorum, as far as that bucket has replicas.

@@ -22,6 +22,7 @@ internal sealed class PageQuorum<TPage>
     private readonly Replica[] _replicas;
     private readonly TimeSpan _patience;
     private readonly bool _allowsStale;
+    private readonly bool _hintsAtStale;
     private readonly bool _isChanging;
     private readonly List<(Replica Replica, TPage Page)> _listed = [];
     private readonly List<Replica> _late = [];
@@ -44,6 +45,7 @@ internal sealed class PageQuorum<TPage>
             [.. quorums.Select(quorum => ReadQuorums.Of(view, quorum.Bucket, quorum.Rules, partition, purpose))];
         (_groups, _isChanging) = ([.. byBucket.SelectMany(groups => groups)], byBucket.Any(groups => groups.Length > 1));
         _allowsStale = request.Stale.Allow(view.State, bucket);
+        _hintsAtStale = request.Stale == StaleReads.AsBucket && !_allowsStale && !view.State.IsLinearizable(bucket);
         _replicas =
         [
             .. from node in _groups.SelectMany(quorum => quorum.Nodes).Distinct()
@@ -88,7 +90,7 @@ internal sealed class PageQuorum<TPage>
         MayBeStale = _allowsStale && _listed.Count > 0;
         var reason = (_isChanging ? "the ring or N is changing, and " : "")
             + $"{had} of the {needed} replicas needed listed partition {_partition}{_refusal}"
-            + (_request.Stale == StaleReads.AsBucket && !_allowsStale ? $"; {StaleReadRules.Hint}" : "");
+            + (_hintsAtStale ? $"; {StaleReadRules.Hint}" : "");
         return MayBeStale ? null : new RequestFailed(_request.Id, FailureKind.QuorumNotMet, reason, needed, had);
     }
 

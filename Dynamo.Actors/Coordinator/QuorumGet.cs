@@ -134,7 +134,7 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
     }
 
     private byte[] ContextOf(Outcome.Found found) =>
-        found.Merged.IsEmpty ? [] : Context.Tokens.Seal(found.Merged.Clock, Key, Coordination.Unsettled);
+        found.Merged.Committed().IsEmpty ? [] : Context.Tokens.Seal(found.Merged.Clock, Key, Coordination.Unsettled);
 
     private GetReply ReplyOf(Outcome.Found found, long nowMs) => IsContextOnly
         ? new(Call.Request.Id, [], ContextOf(found), found.Answered)

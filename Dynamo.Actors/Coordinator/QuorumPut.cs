@@ -119,7 +119,7 @@ internal sealed class QuorumPut : QuorumRequest
         Context.Stores.Probe(Key);
     }
 
-    private static Write WriteOf(RequestContext context, PutRequest put, BucketOptions bucket)
+    public static Write WriteOf(RequestContext context, PutRequest put, BucketOptions bucket)
     {
         var ttlMs = put.IsDelete ? 0 : put.Terms?.TtlMs ?? bucket.TtlMs;
         return new Write(

@@ -18,26 +18,41 @@ internal static class Relay
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
     /// <remarks>Reads <paramref name="context"/> only before its first await.</remarks>
-    public static async Task<ClientReply> StartAsync(RequestContext context, ClientCall call, NodeId first, ReplicaSet replicas)
+    public static Task<ClientReply> StartAsync(RequestContext context, ClientCall call, NodeId first, ReplicaSet replicas)
     {
-        var (put, view, scheduler) = (call.Request, context.View, context.System.Scheduler);
-        var isConditional = put is PutRequest { Terms.Condition: not PutCondition.None };
+        var view = context.View;
+        var isConditional = call.Request is PutRequest { Terms.Condition: not PutCondition.None };
         var coordinators = replicas.Choose(view)
             .Select(participant => participant.Node).Except([first])
             .OrderBy(node => !isConditional && node == view.Self).Prepend(first)
-            .Select(node => node == view.Self ? context.Asks.Owner : context.Replicas.ActorOf(node, NodePaths.Coordinator))
-            .OfType<IActorRef>().ToArray();
+            .Select(node => node == view.Self ? context.Asks.Owner : context.Replicas.ActorOf(node, NodePaths.Coordinator));
+        return TryInTurnAsync(context, call, [.. coordinators.OfType<IActorRef>()], staysWithBusy: isConditional);
+    }
+
+    /// <summary>Forwards a request for a linearizable key. This node may be among the coordinators.</summary>
+    /// <inheritdoc cref="StartAsync(RequestContext, ClientCall, NodeId, ReplicaSet)" path="/remarks"/>
+    public static Task<ClientReply> StartAsync(RequestContext context, ClientCall call, IEnumerable<NodeId> nodes)
+    {
+        var coordinators = nodes.Select(node => context.Replicas.ActorOf(node, NodePaths.Coordinator));
+        return TryInTurnAsync(context, call, [.. coordinators.OfType<IActorRef>()], staysWithBusy: true);
+    }
+
+    private static async Task<ClientReply> TryInTurnAsync(
+        RequestContext context, ClientCall call, IActorRef[] coordinators, bool staysWithBusy)
+    {
+        var (request, scheduler) = (call.Request, context.System.Scheduler);
         // Coordinators detect duplicate deliveries by request number, so each relayed attempt needs its own.
         var id = ReplyAddresses.Of(context.System).NextCounterStart();
-        ClientReply reply = context.Replies.FailureOf(put.Id, new Outcome.NoReplica());
+        ClientReply reply = context.Replies.FailureOf(request.Id, new Outcome.NoReplica());
         foreach (var coordinator in coordinators)
         {
             var timeout = call.Deadline + Grace - scheduler.MonotonicClock;
             if (reply.Refusal() is null || timeout <= TimeSpan.Zero) break;
-            var batch = new ClientBatch([put with { Id = ++id, IsForwarded = true }]);
-            reply = (await coordinator.Ask<ClientReplies>(batch, timeout)).Replies.Single();
-            if (isConditional && reply is RequestFailed { Kind: FailureKind.Overloaded }) break;
+            var forwarded = request with { Id = ++id, IsForwarded = true, Stale = StaleReads.Never };
+            IWireMessage message = forwarded is AdoptRequest adopt ? adopt : new ClientBatch([forwarded]);
+            reply = (await coordinator.Ask<ClientReplies>(message, timeout)).Replies.Single();
+            if (staysWithBusy && reply is RequestFailed { Kind: FailureKind.Overloaded }) break;
         }
-        return reply with { Id = put.Id };
+        return reply with { Id = request.Id };
     }
 }

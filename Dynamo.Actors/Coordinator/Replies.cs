@@ -15,7 +15,7 @@ namespace Dynamo.Actors.Coordinator;
 /// <summary>Batches the replies for each client until the next flush, and words failures.</summary>
 internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
 {
-    private const string MayTakeEffect = "; the write may still take effect";
+    public const string MayTakeEffect = "; the write may still take effect";
     private const int ReplyBytes = 64;
     private const int MaxReceiptLineBytes = (2 * NodeId.MaxLength) + 4;
     private readonly NodeId _self = settings.Node.Id;
@@ -51,11 +51,16 @@ internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
         Add(client, request, lost, SizeOf(lost));
     }
 
-    /// <summary>Fails a listing or a relayed put.</summary>
+    /// <summary>Fails a listing, a query or a relayed request.</summary>
     public void AddFailure(ClientCall call, Exception e) => Add(call, new RequestFailed(
         call.Request.Id, FailureKind.QuorumNotMet,
-        call.Request is PutRequest ? $"relaying failed: {e.Message}{MayTakeEffect}"
-        : $"the {(call.Request is QueryRequest ? "query" : "listing")} failed: {e.Message}"));
+        call.Request switch
+        {
+            PutRequest => $"relaying failed: {e.Message}{MayTakeEffect}",
+            QueryRequest => $"the query failed: {e.Message}",
+            ListRequest => $"the listing failed: {e.Message}",
+            _ => $"relaying failed: {e.Message}",
+        }));
 
     public void Flush(ulong stateHash, IActorRef self)
     {
@@ -89,7 +94,7 @@ internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
     /// <param name="isSettled">Every later read meets a replica that has the set's updates.</param>
     public static GetReply GotOf(StorageKey key, Outcome.Found found, bool isSettled, ContextToken tokens, long nowMs)
     {
-        var set = found.Merged;
+        var set = found.Merged.Committed();
         var unsettled = isSettled || set.Updates.IsEmpty ? [] : UnsettledUpdates.Of(set, _ => false);
         return new(0, found.Values(nowMs), set.IsEmpty ? [] : tokens.Seal(set.Clock, key, unsettled), found.Answered)
         {

@@ -65,7 +65,7 @@ internal sealed class RequestAdmission
     /// <summary>Listings and relayed puts. Their latency does not adapt the concurrency limit.</summary>
     public IReadOnlyCollection<ClientCall> Delegated => _delegated;
 
-    /// <summary>Reads that start again at the next sweep.</summary>
+    /// <summary>Requests that start again at the next sweep.</summary>
     public IReadOnlyCollection<ClientCall> Deferred => _deferred;
 
     /// <summary>When this coordinator first had a ring; null if its node started with a complete store.</summary>
@@ -116,11 +116,13 @@ internal sealed class RequestAdmission
     }
 
     /// <summary>Retries a read that found too few complete replicas, if the cluster may have only just started.</summary>
-    public bool TryDefer(ClientCall call)
+    public bool TryDefer(ClientCall call) =>
+        _context.Now < ServesSince + (FoundingRounds * _context.Settings.Gossip.Interval) && TryDeferToNextSweep(call);
+
+    /// <returns>False: too little time is left.</returns>
+    public bool TryDeferToNextSweep(ClientCall call)
     {
-        var mayHelp = _context.Now < ServesSince + (FoundingRounds * _context.Settings.Gossip.Interval)
-            && _context.Now + MinTimeToRetry < call.Deadline;
-        if (!mayHelp) return false;
+        if (_context.Now + MinTimeToRetry >= call.Deadline) return false;
         _deferred.Enqueue(call);
         _slots.Hold(call);
         return true;
@@ -142,7 +144,7 @@ internal sealed class RequestAdmission
         ? new RequestFailed(call.Request.Id, FailureKind.WrongNode, quorum.Message)
         : RequestFailed.Of(call.Request.Id, quorum.Violation));
 
-    private void Reject(ClientCall call, RequestFailed failed)
+    public void Reject(ClientCall call, RequestFailed failed)
     {
         if (call.Request is PutRequest put) RecentWrites.Refused(put.WriteId, put.Id);
         _context.Replies.Add(call, failed);

@@ -10,7 +10,7 @@ internal static class OperatorChanges
 {
     public static bool Includes(IWireMessage message) =>
         message is StageChange or StageSplit or ClearChanges or CommitPlan or CommitWhenPossible
-            or SetBucket or SetStaleReads or SetFeed or PatchBucket or ChangeGrants or AuditNote;
+            or SetBucket or SetStaleReads or SetFeed or PatchBucket or ChangeGrants or AuditNote or SwitchLinearizable;
 
     /// <param name="self">The node that received the message.</param>
     /// <returns>The new state (unchanged if refused) and the answer to send.</returns>
@@ -24,9 +24,11 @@ internal static class OperatorChanges
                     ? (view.State, gone) : grants.ApplyTo(view.State, now.ToUnixTimeMilliseconds()));
         }
         if (change is AuditNote note) return Acknowledge((view.State, Protection.WhyNot(view.State, note.Buckets)));
-        if (PatchBucket.Of(change) is { } order)
-            return Apply(view.State, order, new(
-                self, settings.Cluster.Name, settings.Bucket, settings.Clock.MaxSkew, now.ToUnixTimeMilliseconds()));
+        var context = new PatchContext(
+            self, settings.Cluster.Name, settings.Bucket, settings.Clock.MaxSkew, now.ToUnixTimeMilliseconds());
+        if (change is SwitchLinearizable step)
+            return Acknowledge(LinearizableSwitch.Step(view.State, step.Bucket, step.Next, step.FromVersion, context));
+        if (PatchBucket.Of(change) is { } order) return Apply(view.State, order, context);
         try
         {
             var state = change switch

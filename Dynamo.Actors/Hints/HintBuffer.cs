@@ -44,7 +44,9 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
         switch (message)
         {
             case StoreRequest request when StoreFence.Of(Context.System).Blocks(request, Sender): break;
-            case WriteBatch writes when _fenced.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
+            case WriteBatch writes when _fenced.Has(Sender) || _view.State.HasBypass(writes, Sender):
+                Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused));
+                break;
             case WriteBatch writes: OnWrites(writes); break;
             case MintBatch mints: OnMints(mints); break;
             case MismatchedPeers peers: _fenced.Use(peers); break;
@@ -93,7 +95,8 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
             _ => StoreBatches.All(writes.Count, WriteOutcome.Refused), BatchSpans.Begin(writes, settings.Node.Id));
 
     private void OnMints(MintBatch mints) =>
-        Store(StoreBatches.Mints(mints), applied => new Minted(applied, engine.IsSynced), e => new Status.Failure(e), BatchSpans.Begin(mints, settings.Node.Id));
+        Store(_view.State.GuardedMints(mints), applied => new Minted(applied, engine.IsSynced), e => new Status.Failure(e),
+            BatchSpans.Begin(mints, settings.Node.Id));
 
     private void Store(ImmutableArray<Mutation> mutations, Func<ImmutableArray<Applied>, object> reply, Func<Exception, object> refusal, BatchSpans? spans)
     {

@@ -21,6 +21,7 @@ using Dynamo.Actors.Telemetry;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Background;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
@@ -215,7 +216,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var expiry = Start(NodePaths.Expiry, NearStore(ExpiryActor.Props(_settings, _engine)));
         var replica = Start(NodePaths.Replica, StorageReplica.Props(
             _self.Id, _engine, readers, scanner, _settings.Limits.BatchBytes, _settings.Request.Timeout,
-            sharesCachedReads: sizing.Coordinators > 1).WithDispatcher(WireConfig.Dispatcher));
+            sharesCachedReads: sizing.Coordinators > 1, _settings.Request.ReplicaTimeout)
+                .WithDispatcher(WireConfig.Dispatcher));
         var hints = Start(NodePaths.Hints, NearStore(HintBuffer.Props(_settings, _engine, hintsUnderWay, _pace), WireConfig.Dispatcher));
         StartCoordinators(new NodeServices(_settings, replica, hints, _pace, _traffic, _requests)
         {
@@ -416,6 +418,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             StatusWarnings.OfPossibleLoss(_last?.View.State),
             StatusWarnings.OfFounders(_last?.View.State), StatusWarnings.OfZones(_last?.View.State, _settings),
             StatusWarnings.OfPlan(_last?.View),
+            .. _last is null ? [] : LinearizableSwitch.Warnings(_last.View.State),
             .. AccessWarnings.Of(Context.System, _last?.View.State, _settings.Cluster.Name),
         ];
         return new NodeStatus(

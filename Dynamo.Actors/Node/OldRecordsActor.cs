@@ -52,6 +52,10 @@ internal sealed class OldRecordsActor(DynamoSettings settings, IStorageEngine en
             case SetAsideOrder or SetAsideQuery when _view.Ring.IsNone:
                 Sender.Tell(new AdminRefused("the node is starting"));
                 break;
+            case SetAsideOrder { Restores: true } order when _view.State.IsLinearizable(order.Bucket):
+                Sender.Tell(new AdminRefused(
+                    $"bucket {order.Bucket} is linearizable, and takes old records only from a backup or salvage"));
+                break;
             case SetAsideOrder order: Run(order, _view.State, Sender); break;
             case SetAsideQuery query:
                 new SetAsideSurvey(_records, _view, settings, Context.System).CountAsync(query, _clock.NowMs)
@@ -102,7 +106,12 @@ internal sealed class OldRecordsActor(DynamoSettings settings, IStorageEngine en
             ? new AdminRefused(OnlyCopies.Refusal(_view.Self)) : null;
         if (order.After is null) ChangeLog.Add(Context.System, Log, sender, order, (IWireMessage?)refusal ?? order);
         if (refusal is not null) sender.Tell(refusal);
-        else Await(_records.RunAsync(order, key => state.ModeOf(key, settings.Bucket)), Done, e => sender.Tell(Refusal(e)));
+        else Await(_records.RunAsync(order, ModeOf, MayRestore), Done, e => sender.Tell(Refusal(e)));
+
+        ConflictMode ModeOf(StorageKey key) => state.ModeOf(key, settings.Bucket);
+
+        // An old value would appear beside the one that a round has chosen.
+        bool MayRestore(StorageKey key) => state.LinearizabilityOf(key.Bucket) == Linearizability.Off;
 
         void Done(SetAsidePage page)
         {

@@ -4,6 +4,8 @@ using Dynamo.Actors.Background;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Wire;
 
@@ -18,6 +20,7 @@ internal sealed record RemoteTime(long? OffsetMs);
 /// <summary>
 /// Turns expired values into tombstones, in the order of the store's expiry queue. Each node does so by itself: the
 /// tombstone keeps the dot of the value, so replicas stay equal. It is not throttled, since it must keep up with puts.
+/// Linearizable keys are left to <see cref="DueRounds"/>.
 /// </summary>
 internal sealed class ExpiryActor(DynamoSettings settings, IStorageEngine engine) : BackgroundJob("the removal of expired values")
 {
@@ -27,6 +30,7 @@ internal sealed class ExpiryActor(DynamoSettings settings, IStorageEngine engine
 
     private readonly ExpiryClock _clock = new(Context.System.Scheduler);
     private readonly DamagedRecords _damaged = new(Context.Parent);
+    private readonly DueRounds _rounds = new(settings, Context.System);
     private DueKey? _cursor;
     private long? _remoteOffsetMs;
 
@@ -37,7 +41,7 @@ internal sealed class ExpiryActor(DynamoSettings settings, IStorageEngine engine
 
     protected override void OnReceive(object message)
     {
-        if (message is ViewChanged changed) _clock.Use(changed);
+        if (message is ViewChanged changed) OnView(changed);
         else if (message is RemoteTime remote) _remoteOffsetMs = remote.OffsetMs;
         else base.OnReceive(message);
     }
@@ -54,22 +58,32 @@ internal sealed class ExpiryActor(DynamoSettings settings, IStorageEngine engine
         });
     }
 
-    // Only the part before the await runs in the actor's turn, and only that part uses its state.
+    private void OnView(ViewChanged changed)
+    {
+        _clock.Use(changed);
+        _rounds.View = changed.View;
+    }
+
+    // Only the part before the first await runs in the actor's turn, and only that part uses its state.
     private async Task<DueKey?> BuryAsync(DueKey? after)
     {
         if (_clock.BurialCutoffMs(settings.Clock.MaxSkew) is not { } cutoffMs) return null;
         cutoffMs = Math.Min(cutoffMs, (_remoteOffsetMs + (long)Now.TotalMilliseconds) ?? cutoffMs);
         var due = engine.ScanDue(DueKind.Expiry, cutoffMs, after, StepKeys);
+        var linearizable = new List<StorageKey>();
         var (burials, room) = (ImmutableArray.CreateBuilder<Mutation>(), new ByteBudget(StepBytes));
         foreach (var entry in engine.Preloading(due, entry => new(new RecordKey(entry.Key))))
         {
             var key = new RecordKey(entry.Key);
             var record = _damaged.TryRead(engine, key);
             if (!room.TryTake(record?.EncodedBytes ?? 0)) break;
-            if (record is not null) burials.Add(new BuryExpired(key, cutoffMs));
+            if (_rounds.View.State.IsLinearizable(entry.Key.Bucket)) linearizable.Add(entry.Key);
+            else if (record is not null) burials.Add(new BuryExpired(key, cutoffMs));
             after = entry;
         }
+        var rounds = _rounds.RunAsync(linearizable);
         if (burials.Count > 0) await engine.WriteAsync(burials.DrainToImmutable());
+        await rounds;
         return due.Count == 0 || (due.Count < StepKeys && after == due[^1]) ? null : after;
     }
 }

@@ -23,6 +23,7 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
 {
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private readonly FeedRetention _retention = new(engine);
+    private readonly ExpiryClock _clock = new(Context.System.Scheduler);
     private GracePeriod _grace = new(settings.Tombstones.Grace);
     private ClusterView _view = new(settings.Node.Id, ClusterState.Empty, []);
     private DueKey? _cursor;
@@ -63,6 +64,7 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
     {
         (_view, _reapableUpTo, _round) = (changed.View, changed.ReapableUpTo, null);
         _retention.Use(_view.State);
+        _clock.Use(changed);
     }
 
     private void NextPage()
@@ -115,7 +117,9 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
 
         // A record that was rewritten before it was read has left this part of the queue.
         var unchanged = ScanQueue(aged, start, max).Select(entry => entry.Key).ToHashSet();
-        return due.FindAll(stored => unchanged.Contains(stored.Key) && stored.Record.Versions.IsDeleted);
+        var cutoffMs = _clock.BurialCutoffMs(settings.Clock.MaxSkew);
+        return due.FindAll(stored =>
+            unchanged.Contains(stored.Key) && Reaping.MayForget(stored.Record.Versions, cutoffMs, settings.Tombstones.Grace));
     }
 
     private void Witness(ImmutableArray<KeySet> due) => Filter(due, Round.WitnessAsync(due), local =>

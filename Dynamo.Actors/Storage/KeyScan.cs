@@ -34,6 +34,19 @@ internal static class KeyScan
         return new KeysPage(new ReplicaPage(keys, scanned.IsEmpty ? asked.After : scanned[^1].Key, isEnd));
     }
 
+    /// <summary>The next keys of a bucket that have a value, even an expired one, or a proposal.</summary>
+    public static HeldKeys Held(HeldKeysRequest asked, IStorageEngine engine, long nowMs)
+    {
+        var range = KeyRange.All with { After = asked.After };
+        var room = new ByteBudget(MaxBytes);
+        var found = engine.ListKeys(range, StorageKey.EncodedStart(asked.Bucket, []), PageMerge.MaxKeys);
+        KeySummary[] scanned = [.. found.TakeWhile(summary => room.TryTake(summary.Key.Encoded.Length))];
+        var held = scanned.Where(summary =>
+            summary.IsLive(nowMs) ? !asked.SkipsLive : engine.Summary(summary.Key) is { Digest: not 0, DeletedAt: 0 });
+        var isEnd = scanned.Length == found.Count && found.Count < PageMerge.MaxKeys;
+        return new HeldKeys([.. held.Select(summary => summary.Key)], isEnd ? null : scanned[^1].Key);
+    }
+
     /// <summary>A record's entry in a <see cref="ScanPage"/>.</summary>
     public static KeyDigest DigestOf(StoredRecord stored, ScanRequest asked, long nowMs)
     {

@@ -70,6 +70,10 @@ internal sealed class ReplicaReader : UntypedActor
             case ItemsRequest asked: Query(asked, refusesWrites: false); break;
             case WhileRefusing(ItemsRequest asked): Query(asked, refusesWrites: true); break;
             case WhileRefusing(ReadBatch reads): Sender.Tell(_reads.Answer(reads, _damaged) with { RefusesWrites = true }); break;
+            case HeldKeysRequest asked:
+                SendPage("a check of a bucket", (default, default), allowsStale: true,
+                    () => KeyScan.Held(asked, _engine, _clock.NowMs));
+                break;
             case ScanRequest scan: Sender.Tell(Scan(scan)); break;
             case FeedsAged aged: _retention.Use(aged); break;
             case ViewChanged changed:
@@ -150,13 +154,19 @@ internal sealed class ReplicaReader : UntypedActor
         if (TryRead(new RecordKey(key)) is not { Versions: var set } record) return new KeyReport(_self, "cannot be read", KeyReport.Unreadable, [], [.. hints], ago, cause);
         return new KeyReport(
             _self, set.IsEmpty ? "" : ClockOf(set), record.Digest(key),
-            [.. set.WithoutExpired(_clock.NowMs).Siblings.Take(KeyReport.MaxSiblings).Select(s => new SiblingReport(s.Dot.ToString(), s.IsTombstone, s.Value.Length))], [.. hints], ago, cause);
+            [.. set.Committed().WithoutExpired(_clock.NowMs).Siblings.Take(KeyReport.MaxSiblings)
+                .Select(s => new SiblingReport(s.Dot.ToString(), s.IsTombstone, s.Value.Length))], [.. hints], ago, cause);
     }
 
     // One that cannot be read counts too.
     private bool HasHint(StorageKey key, NodeId owner) => _damaged.TryDigest(_engine, new RecordKey(key, owner)) is not 0;
 
-    private static string ClockOf(VersionSet set) => set.Clock.ToString() is var text && text.Length > KeyReport.MaxClockLength ? text[..KeyReport.MaxClockLength] + "…" : text;
+    private static string ClockOf(VersionSet set)
+    {
+        var round = set.Promised() == 0 ? "" : $" ballot {set.Promised()}{(set.IsOpen() ? ", open" : "")}";
+        var text = set.Clock.WithoutBallots() + round;
+        return text.Length > KeyReport.MaxClockLength ? text[..KeyReport.MaxClockLength] + "…" : text;
+    }
 
     private IWireMessage Scan(ScanRequest asked)
     {

@@ -22,9 +22,12 @@ internal sealed class SetAsideRecords(IStorageEngine engine, DamagedRecords dama
     }
 
     /// <summary>Anti-entropy and handoff bring restored records to their other owners.</summary>
-    public async Task<SetAsidePage> RunAsync(SetAsideOrder order, Func<StorageKey, ConflictMode> modeOf)
+    /// <param name="mayRestore">The other records stay set aside.</param>
+    public async Task<SetAsidePage> RunAsync(
+        SetAsideOrder order, Func<StorageKey, ConflictMode> modeOf, Func<StorageKey, bool> mayRestore)
     {
         var (chosen, last) = Read(order.Bucket, order.After);
+        if (order.Restores) chosen = chosen.RemoveAll(held => !mayRestore(held.Key));
         await (order.Restores ? RestoreAsync(chosen, modeOf) : engine.WriteAsync([.. Drops(chosen, RecordKey.SetAside)]));
         return new SetAsidePage(chosen.Length, last);
     }

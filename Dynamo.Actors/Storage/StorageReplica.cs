@@ -27,6 +27,7 @@ internal sealed class StorageReplica : UntypedActor
     private readonly RepairLog _repairs = new();
     private readonly StoreReports _reports = new(Context.Parent);
     private readonly RecordReads _reads;
+    private readonly Acceptor _acceptor;
     private readonly IActorRef _scanner;
     private readonly IActorRef[] _readers;
     private readonly FencedPeers _fenced = new();
@@ -39,8 +40,9 @@ internal sealed class StorageReplica : UntypedActor
 
     public StorageReplica(
         NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes, TimeSpan? requestTimeout,
-        bool sharesCachedReads)
+        bool sharesCachedReads, TimeSpan replicaTimeout)
     {
+        _acceptor = new Acceptor(self, engine, Self, answerBytes, replicaTimeout);
         _sharesCachedReads = sharesCachedReads;
         _requestTimeout = requestTimeout;
         _self = self;
@@ -48,6 +50,8 @@ internal sealed class StorageReplica : UntypedActor
         (_readers, _scanner) = (readers, scanner);
         _reads = new RecordReads(self, engine, answerBytes);
     }
+
+    private ClusterState State => _acceptor.View.State;
 
     private bool TellsRefusal => _level >= FeatureLevel.V070 && (_engine.Failure ?? _engine.Space.Refusal) is not null;
 
@@ -57,9 +61,12 @@ internal sealed class StorageReplica : UntypedActor
     /// <param name="sharesCachedReads">While the replica is behind, the readers serve cached records too.</param>
     public static Props Props(
         NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes = RecordReads.UsualBytes,
-        TimeSpan? requestTimeout = null, bool sharesCachedReads = false) =>
-        Akka.Actor.Props.Create(() =>
-            new StorageReplica(self, engine, readers, scanner, answerBytes, requestTimeout, sharesCachedReads));
+        TimeSpan? requestTimeout = null, bool sharesCachedReads = false, TimeSpan? replicaTimeout = null)
+    {
+        var voteTimeout = replicaTimeout ?? TimeSpan.FromSeconds(1);
+        return Akka.Actor.Props.Create(() =>
+            new StorageReplica(self, engine, readers, scanner, answerBytes, requestTimeout, sharesCachedReads, voteTimeout));
+    }
 
     protected override void OnReceive(object message)
     {
@@ -67,6 +74,13 @@ internal sealed class StorageReplica : UntypedActor
         {
             case StoreRequest request when _fence.Blocks(request, Sender): break;
             case ReadBatch reads: Read(reads); break;
+            case StepBatch steps when _isStopping || _fenced.Has(Sender): Sender.Tell(Votes.Abstaining(steps)); break;
+            case StepBatch steps: _acceptor.Begin(steps, Sender, _reads, NextReader); break;
+            case Acceptor.Performed steps: OnDone(_acceptor.Finish(steps)); break;
+            // The sync follows all writes that this actor has taken.
+            case HeldKeysRequest:
+                _engine.SyncAsync().PipeTo(_scanner, Sender, () => message, _ => message);
+                break;
             case SliceRequest: NextReader().Forward(message); break;
             case ItemsRequest items:
                 _engine.NoteReads(Math.Min(items.Max, PageMerge.MaxKeys));
@@ -78,6 +92,7 @@ internal sealed class StorageReplica : UntypedActor
             case ViewChanged changed:
                 _fenced.Use(changed.View.State);
                 _level = changed.View.Level;
+                _acceptor.View = changed.View;
                 _engine.UseFeatureLevel(_level);
                 break;
             case RefuseWrites:
@@ -92,7 +107,9 @@ internal sealed class StorageReplica : UntypedActor
                 Sender.Tell(new Status.Failure(new StoreException("the node is stopping")));
                 break;
             case WriteBatch writes when _fenced.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
-            case WriteBatch writes when _engine.Space.Room >= DiskRoom.Full: WriteOnFullDisk(writes); break;
+            case WriteBatch writes when _engine.Space.Room >= DiskRoom.Full || State.HasBypass(writes, Sender):
+                WriteSome(writes);
+                break;
             case WriteBatch writes:
                 Note(writes);
                 Write(StoreBatches.Merges(writes), OutcomesOf(writes), _ => StoreBatches.All(writes.Count, WriteOutcome.Refused), BatchSpans.Begin(writes, _self));
@@ -107,12 +124,15 @@ internal sealed class StorageReplica : UntypedActor
                 break;
             case MismatchedPeers peers: _fenced.Use(peers); break;
             case ReportNextStored: _reports.Ask(); break;
-            case StoreDone done:
-                _reports.Note(done);
-                done.ReplyTo.Tell(done.Reply);
-                break;
+            case StoreDone done: OnDone(done); break;
             default: Unhandled(message); break;
         }
+    }
+
+    private void OnDone(StoreDone done)
+    {
+        if (!done.Mutations.IsEmpty) _reports.Note(done);
+        done.ReplyTo.Tell(done.Reply);
     }
 
     private void Read(ReadBatch reads)
@@ -133,7 +153,7 @@ internal sealed class StorageReplica : UntypedActor
     private IActorRef NextReader() => _readers[_lastReader = (_lastReader + 1) % _readers.Length];
 
     private void Mint(MintBatch mints) => Write(
-        StoreBatches.Mints(mints), applied => new Minted(applied, _engine.IsSynced), e => new Status.Failure(e),
+        State.GuardedMints(mints), applied => new Minted(applied, _engine.IsSynced), e => new Status.Failure(e),
         BatchSpans.Begin(mints, _self),
         mints.Notify is { } actor ? applied => actor.Tell(new DotsAssigned(mints, applied), ActorRefs.NoSender) : null);
 
@@ -153,10 +173,10 @@ internal sealed class StorageReplica : UntypedActor
         return false;
     }
 
-    // Item by item, so that refused values do not fail the deletes in their batch.
-    private void WriteOnFullDisk(WriteBatch writes)
+    // Item by item, so that refused values do not fail the other writes in their batch.
+    private void WriteSome(WriteBatch writes)
     {
-        var takesRepairs = _engine.Space.Room == DiskRoom.Full;
+        var room = _engine.Space.Room;
         var places = Enumerable.Range(0, writes.Count).Where(i => IsTaken(writes.Items[i])).ToArray();
         var taken = writes with { Items = [.. places.Select(i => writes.Items[i])] };
         var outcomesOf = OutcomesOf(taken);
@@ -166,7 +186,8 @@ internal sealed class StorageReplica : UntypedActor
         else Write(StoreBatches.Merges(taken), applied => Spread(outcomesOf(applied)), _ => refused);
 
         bool IsTaken(WriteItem item) =>
-            item.Set.IsDeleted || (takesRepairs && item.Cause is not (WriteCause.Put or WriteCause.Link));
+            !State.IsBypass(item, writes, Sender) && (room < DiskRoom.Full || item.Set.IsDeleted
+                || (room == DiskRoom.Full && item.Cause is not (WriteCause.Put or WriteCause.Link)));
 
         WriteAnswers Spread(WriteAnswers stored)
         {

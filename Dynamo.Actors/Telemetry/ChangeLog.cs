@@ -46,6 +46,7 @@ internal static class ChangeLog
         ChangeGrants grants => $"{grants.Change}",
         AuditNote note => note.Command,
         LastBackup => "backup",
+        SwitchLinearizable step => $"bucket {step.Bucket} (linearizable={step.Next})",
         StopLeaseRequest { Lease: { } lease } => $"can-stop {lease.Node} --lease",
         _ => PatchBucket.Of(change)?.Patch.ToString() ?? change.GetType().Name,
     };

@@ -68,6 +68,11 @@ public sealed record Manifest(
     /// <summary>The format of a backup with deltas or doubts, which programs before 0.8.0 refuse.</summary>
     internal const int DeltasForm = 3;
 
+    /// <summary>
+    /// The format of a backup with a linearizable bucket. Programs before 0.11.0 would drop the option, and refuse it.
+    /// </summary>
+    internal const int LinearizableForm = 4;
+
     internal const int HashDigits = 16;
 
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
@@ -167,7 +172,7 @@ public sealed record Manifest(
     public (string Name, byte[] Content) Write()
     {
         // With deltas it names thousands of parts, and would be a large share of a night.
-        var content = JsonSerializer.SerializeToUtf8Bytes(this, Form == DeltasForm ? CompactJson : Json);
+        var content = JsonSerializer.SerializeToUtf8Bytes(this, Form >= DeltasForm ? CompactJson : Json);
         // No release prunes a backup whose name has a prefix.
         return ($"{(IsSalvage ? "salvage-" : "")}{Taken.UtcDateTime:yyyyMMdd-HHmmss}-{HashOf(content)}", content);
     }
@@ -175,6 +180,7 @@ public sealed record Manifest(
     /// <summary>Adds the buckets' data centres, and their options that <see cref="Buckets"/> lacks.</summary>
     internal Manifest WithSettingsOf(ClusterState state, LinkState links) => this with
     {
+        Form = state.AllLinearizable().Any() ? LinearizableForm : Form,
         BucketDatacenters = links.SitesByBucket(),
         Options = [.. state.BucketTable.Records.Keys.SelectMany(
             bucket => RegisterOption.InForce(state, bucket),
@@ -192,9 +198,9 @@ public sealed record Manifest(
             using (var json = JsonDocument.Parse(content))
             {
                 var form = json.RootElement.GetProperty("form").GetInt32();
-                if (form > DeltasForm)
+                if (form > LinearizableForm)
                     throw new BackupException(
-                        $"the backup {name} has format {form}, newer than this program's {DeltasForm}: use a newer program");
+                        $"the backup {name} has format {form}, newer than this program's {LinearizableForm}: use a newer program");
             }
             var backup = JsonSerializer.Deserialize<Manifest>(content, Json)!;
             if (backup.Grants?.Any(grant => grant is null) == true) throw new FormatException("a grant is null");

@@ -36,7 +36,7 @@ internal sealed class LiveRecords(
         IEnumerable<LiveRecord> Records() => sets.Select((set, i) =>
         {
             var quorum = placement.ReadQuorum(i, responded[i]);
-            return new LiveRecord(set, quorum?.Responses ?? responded[i].Count, quorum?.Needed);
+            return new LiveRecord(set.Committed(), quorum?.Responses ?? responded[i].Count, quorum?.Needed);
         });
 
         async Task AddAsync(IEnumerable<Member> replicas)

@@ -29,8 +29,12 @@ internal sealed class StoreReader(NodeQuestions nodes, Member node, ulong backup
     }
 
     /// <summary>Fixes what the store holds now.</summary>
-    public Task<SnapshotState> TakeSnapshotAsync(int partitions, FeatureLevel level) => AskAsync<SnapshotState>(
-        NodePaths.Snapshots, new TakeSnapshot(backup, partitions) { KnowsItems = level >= FeatureLevel.V070 });
+    public Task<SnapshotState> TakeSnapshotAsync(int partitions, FeatureLevel level)
+    {
+        var take = new TakeSnapshot(backup, partitions) { KnowsItems = level >= FeatureLevel.V070 };
+        return AskAsync<SnapshotState>(
+            NodePaths.Snapshots, level >= FeatureLevel.V0110 ? new TakeLinearizableSnapshot(take) : take);
+    }
 
     /// <summary>Waits until the snapshot can be read.</summary>
     /// <param name="progress">Receives the share that is done, up to 1.</param>

@@ -1,4 +1,5 @@
 using Dynamo.Core.Backup;
+using Dynamo.Core.Linearizable;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
@@ -11,6 +12,9 @@ internal sealed class BackupSurvey(RequestLimits limits, long nowMs)
     private (int Bytes, string Bucket) _maxValue = (0, "");
 
     public HashSet<string> Buckets { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>For each bucket, the first reason why a linearizable bucket could not hold its keys.</summary>
+    public Dictionary<string, string> NoRegisters { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Some key is not deleted.</summary>
     public bool HasValues { get; private set; }
@@ -31,6 +35,8 @@ internal sealed class BackupSurvey(RequestLimits limits, long nowMs)
         Buckets.Add(bucket);
         HasItems |= item.Key.IsItem;
         HasValues |= !item.Set.IsDeleted;
+        if (!NoRegisters.ContainsKey(bucket) && RegisterOperation.WhyNoRegister(item.Key, item.Set, nowMs) is { } reason)
+            NoRegisters[bucket] = reason;
         foreach (var sibling in item.Set.Siblings)
         {
             if (!sibling.IsLive(nowMs)) continue;

@@ -16,8 +16,11 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
     /// </summary>
     public IReadOnlyList<BucketPatch> Optional { get; private init; } = [];
 
+    /// <summary>The buckets that the restore must make linearizable before it writes a record.</summary>
+    public IReadOnlyList<string> Linearizable { get; private init; } = [];
+
     /// <summary>The buckets that take any option from the backup.</summary>
-    public IEnumerable<string> Changed => Adopted.Keys.Union(Optional.Select(patch => patch.Bucket));
+    public IEnumerable<string> Changed => Adopted.Keys.Union(Optional.Select(patch => patch.Bucket)).Union(Linearizable);
 
     /// <summary>One patch for each bucket, with the options that a restore needs.</summary>
     /// <param name="scopes">See <see cref="ScopePlan"/>.</param>
@@ -58,12 +61,15 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
             if (own is not null && own != found) kept.Add(bucket);
         }
         var optional = new List<BucketPatch>();
+        var linearizable = new List<string>();
         foreach (var (source, name, value) in backup.Options.Where(option => isWhole || option.Bucket == options.Bucket))
         {
             var (bucket, option) = (options.Into ?? source, Array.Find(BucketOption.Registers, known => known.Name == name));
             // An option that was turned off stays off.
             var current = option?.Get(cluster.State, bucket);
-            if (option is not null && current is null && value > 0
+            if (option == BucketOption.Linearizable && current is null && value > 0)
+                linearizable.Add(bucket);
+            else if (option is not null && current is null && value > 0
                 && (option == BucketOption.Protected ? isWhole : used?.Contains(bucket) == false))
                 optional.Add(new BucketPatch(bucket).With(option, value));
             else if (current != value) kept.Add(bucket);
@@ -76,7 +82,11 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
             if (current.Version == 0) optional.Add(new BucketPatch(bucket).WithIndex(name, declaration));
             else if (current.Value != declaration) kept.Add(bucket);
         }
-        return new BucketPlan(adopted, [.. kept.Distinct().Order(StringComparer.Ordinal)]) { Optional = optional };
+        return new BucketPlan(adopted, [.. kept.Distinct().Order(StringComparer.Ordinal)])
+        {
+            Optional = optional,
+            Linearizable = linearizable,
+        };
 
         bool HasData(string bucket) => used?.Contains(bucket) ?? throw new BackupException(
             $"too few nodes respond to tell whether the bucket {bucket} has data: start them, or set its options first");

@@ -1,6 +1,9 @@
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Nodes;
+using Dynamo.Client;
 using Dynamo.Core.Backup;
+using Dynamo.Core.Linearizable;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
@@ -10,7 +13,8 @@ namespace Dynamo.Backup.Restore;
 /// <summary>Compares batches of saved records with the cluster, writes them and counts outcomes. Thread-safe.</summary>
 /// <param name="reader">Null: the cluster was empty, so there is nothing to compare with.</param>
 /// <param name="run">Positive and unique to this restore.</param>
-internal sealed class RecordRestorer(RestoreOptions options, BackupSurvey survey, LiveRecords? reader, ReplicaWriter writer, long run)
+internal sealed class RecordRestorer(
+    RestoreOptions options, BackupSurvey survey, LiveRecords? reader, ReplicaWriter writer, RoundWriter rounds, long run)
 {
     // Bounds memory: the live values may be much larger than the saved ones.
     private const int KeysPerRead = 256;
@@ -23,6 +27,7 @@ internal sealed class RecordRestorer(RestoreOptions options, BackupSurvey survey
     public async Task RestoreAsync(ClusterDirectory cluster, IReadOnlyList<BackupItem> batch)
     {
         var writes = new List<BackupItem>(batch.Count);
+        var adoptions = new List<(BackupItem Record, RestoreOutcome Outcome)>();
         foreach (var chunk in batch.Chunk(KeysPerRead))
         {
             StorageKey[] keys = [.. chunk.Select(saved => options.Destination(saved.Key))];
@@ -30,12 +35,34 @@ internal sealed class RecordRestorer(RestoreOptions options, BackupSurvey survey
             foreach (var (i, key) in keys.Index())
             {
                 var (outcome, write) = Decide(cluster, chunk[i], key, live?[i] ?? new LiveRecord(VersionSet.Empty, 0, 0));
-                Interlocked.Increment(ref _counts[(int)outcome]);
-                if (write is not null && survey.WithinLimits(new(key, write)) is { } set) writes.Add(new(key, set));
+                var set = write is null ? null : survey.WithinLimits(new(key, write));
+                if (set is not null && cluster.State.IsLinearizable(key.Bucket))
+                {
+                    var current = live?[i].Set ?? VersionSet.Empty;
+                    var isRefused = new RegisterOperation.Adopt(set).WhyNot(current) is not null;
+                    if (isRefused || options.IsDryRun) Count(isRefused ? AfterRefusal(outcome, current.IsDeleted) : outcome);
+                    else adoptions.Add((new(key, set), outcome));
+                    continue;
+                }
+                Count(outcome);
+                if (set is not null) writes.Add(new(key, set));
             }
         }
         if (!options.IsDryRun) await writer.WriteAsync(cluster, writes);
+        await Concurrently.ForEachAsync(adoptions, RoundWriter.MaxInFlight, async adoption =>
+        {
+            var isAdopted = await rounds.AdoptAsync(cluster, adoption.Record);
+            Count(isAdopted ? adoption.Outcome : AfterRefusal(adoption.Outcome, isDeleted: false));
+        }, CancellationToken.None);
     }
+
+    // A linearizable key keeps a write that the backup has not seen, where another key would get a sibling.
+    private static RestoreOutcome AfterRefusal(RestoreOutcome outcome, bool isDeleted) =>
+        outcome is not (RestoreOutcome.Restored or RestoreOutcome.Removed or RestoreOutcome.Unverified) ? outcome
+        : isDeleted ? RestoreOutcome.LostToDelete
+        : RestoreOutcome.LostToValue;
+
+    private void Count(RestoreOutcome outcome) => Interlocked.Increment(ref _counts[(int)outcome]);
 
     private KeyRestore Decide(ClusterDirectory cluster, BackupItem saved, StorageKey key, LiveRecord live)
     {

@@ -17,7 +17,17 @@ internal sealed class KeyReplacer(DynamoClient dynamo, RequestSettings settings)
         var typed = values.FindAll(value => value.Data is not null);
         if (typed.Count > 1) throw new BadRecordException("the key has siblings of several data types: keep one");
 
+        return await Conflicts.RetryAsync(dynamo.Clock, () => ReadAndWriteAsync(key, values, typed), CancellationToken.None);
+    }
+
+    private async Task<bool> ReadAndWriteAsync(DynamoKey key, List<RecordValue> values, List<RecordValue> typed)
+    {
         var got = await dynamo.GetAsync(key, settings);
+        if ((values.Count > 1 || typed.Count > 0) && dynamo.IsLinearizable(key.Bucket))
+        {
+            var content = typed.Count > 0 ? "a data type" : $"{values.Count} siblings";
+            throw new BadRecordException($"the key has {content}, which the linearizable bucket {key.Bucket} cannot hold");
+        }
         var context = got.Context;
         if (typed is [{ Data: { } data } only])
         {

@@ -16,18 +16,26 @@ internal static class DeleteCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var dynamo = await Connections.ClientAsync(write.Over(parsed, await key.ClientAsync(parsed, cancellation)), cancellation);
-            var context = await write.ContextAsync(parsed, dynamo, key.Key(parsed), key.Settings(parsed), cancellation);
-            if (context.IsNone)
+            return await write.RunAsync(parsed, dynamo, ReadAndDeleteAsync, cancellation);
+
+            async Task<int> ReadAndDeleteAsync()
             {
-                if (!write.ReadsContext(parsed) && (await dynamo.GetAsync(key.Key(parsed), key.Settings(parsed), cancellation)).IsFound)
-                    throw new UsageException("nothing was deleted, as a delete needs a context: omit --blind or the empty --context");
-                key.PrintNotFound(parsed);
-                return ExitCodes.NotFound;
+                var (target, settings) = (key.Key(parsed), key.Settings(parsed));
+                var context = await write.ContextAsync(parsed, dynamo, target, settings, cancellation);
+                if (context.IsNone)
+                {
+                    if (!write.ReadsContext(parsed) && (await dynamo.GetAsync(target, settings, cancellation)).IsFound)
+                        throw new UsageException(
+                            "nothing was deleted, as a delete needs a context: omit --blind or the empty --context");
+                    key.PrintNotFound(parsed);
+                    return ExitCodes.NotFound;
+                }
+                var deleting = write.IsIfUnchanged(parsed)
+                    ? dynamo.DeleteIfUnchangedAsync(target, context, settings, cancellation)
+                    : dynamo.DeleteAsync(target, context, settings, cancellation);
+                Receipt.Print(key.KeyText(parsed), await deleting, "deleted", parsed.GetValue(key.Json));
+                return ExitCodes.Done;
             }
-            var deleting = write.IsIfUnchanged(parsed) ? dynamo.DeleteIfUnchangedAsync(key.Key(parsed), context, key.Settings(parsed), cancellation)
-                : dynamo.DeleteAsync(key.Key(parsed), context, key.Settings(parsed), cancellation);
-            Receipt.Print(key.KeyText(parsed), await deleting, "deleted", parsed.GetValue(key.Json));
-            return ExitCodes.Done;
         });
         return command;
     }

@@ -22,7 +22,8 @@ internal static class PutCommand
         var type = new Option<string?>("--content-type") { Description = "The media type to store with the value." };
         var write = new WriteOptions();
         var ttl = CommandLine.Ttl("Time to live: a number with ms, s, m, h or d, or never. Default: the bucket's TTL.");
-        var ifAbsent = CommandLine.Flag("--if-absent", "Write only if the key has no value. Not a lock: see docs/use/conditional-puts.md.");
+        var ifAbsent = CommandLine.Flag(
+            "--if-absent", "Write only if the key has no value. Exact only in a linearizable bucket.");
         var command = write.AddTo(key.AddTo(new Command("put", "Stores a value, replacing the current one.") { value, file, type, ttl, ifAbsent }));
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -30,12 +31,18 @@ internal static class PutCommand
             var dynamo = await Connections.ClientAsync(write.Over(parsed, await key.ClientAsync(parsed, cancellation)), cancellation);
             var settings = key.Settings(parsed) with { Ttl = parsed.GetValue(ttl), ContentType = parsed.GetValue(type) };
             if (parsed.GetValue(ifAbsent) && write.IsAny(parsed)) throw new UsageException("--if-absent cannot be combined with --context, --blind or --if-unchanged");
-            var context = parsed.GetValue(ifAbsent) ? DynamoContext.None : await write.ContextAsync(parsed, dynamo, key.Key(parsed), settings, cancellation);
             var putting = parsed.GetValue(ifAbsent) ? dynamo.PutIfAbsentAsync(key.Key(parsed), bytes, settings, cancellation)
-                : write.IsIfUnchanged(parsed) ? dynamo.PutIfUnchangedAsync(key.Key(parsed), bytes, context, settings, cancellation)
-                : dynamo.PutAsync(key.Key(parsed), bytes, context, settings, cancellation);
+                : write.RunAsync(parsed, dynamo, ReadAndPutAsync, cancellation);
             Receipt.Print(key.KeyText(parsed), await putting, "stored", parsed.GetValue(key.Json));
             return ExitCodes.Done;
+
+            async Task<PutResult> ReadAndPutAsync()
+            {
+                var context = await write.ContextAsync(parsed, dynamo, key.Key(parsed), settings, cancellation);
+                return await (write.IsIfUnchanged(parsed)
+                    ? dynamo.PutIfUnchangedAsync(key.Key(parsed), bytes, context, settings, cancellation)
+                    : dynamo.PutAsync(key.Key(parsed), bytes, context, settings, cancellation));
+            }
         });
         return command;
     }

@@ -14,7 +14,7 @@ internal sealed class WriteOptions(bool isDelete = false)
         : "Write without a context; existing values remain as siblings.");
 
     private readonly Option<bool> _ifUnchanged = CommandLine.Flag(
-        "--if-unchanged", "Write only if the key is unchanged since the context was read. Not a lock: see docs/use/conditional-puts.md.");
+        "--if-unchanged", "Write only if the key is unchanged since the context was read. Exact only in a linearizable bucket.");
 
     private readonly Option<bool> _resend = CommandLine.Flag(
         "--resend",
@@ -36,6 +36,11 @@ internal sealed class WriteOptions(bool isDelete = false)
 
     /// <summary>The write says how it takes what the key holds.</summary>
     public bool IsAny(ParseResult parsed) => parsed.GetValue(_context) is not null || parsed.GetValue(_blind) || parsed.GetValue(_ifUnchanged);
+
+    /// <summary>Repeats a write that reads its own context, if it meets a conflict in a linearizable bucket.</summary>
+    public Task<T> RunAsync<T>(
+        ParseResult parsed, DynamoClient dynamo, Func<Task<T>> readAndWrite, CancellationToken cancellation) =>
+        IsAny(parsed) ? readAndWrite() : Conflicts.RetryAsync(dynamo.Clock, readAndWrite, cancellation);
 
     public DynamoClientOptions Over(ParseResult parsed, DynamoClientOptions options) => options with { ResendsPuts = parsed.GetValue(_resend) };
 

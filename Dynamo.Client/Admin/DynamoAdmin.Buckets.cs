@@ -72,11 +72,34 @@ public sealed partial class DynamoAdmin
         return BucketOption.Protected.Get(cluster.State, bucket) > 0;
     }
 
+    /// <summary>Makes each key of an empty bucket a linearizable register, or an ordinary key again.</summary>
+    /// <remarks>Every member must respond. After a failure, the same call resumes the switch.</remarks>
+    /// <exception cref="DynamoBadRequestException">The bucket has keys, or the feature level is below 0.11.0.</exception>
+    /// <exception cref="DynamoUnavailableException">A member did not respond in time.</exception>
+    public Task SetLinearizableAsync(
+        NodeAddress contact, string bucket, bool isLinearizable, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        var patch = new BucketPatch(bucket).With(BucketOption.Linearizable, isLinearizable ? 1 : 0);
+        return PatchBucketAsync(contact, patch, timeout, cancellation: cancellation);
+    }
+
+    /// <summary>Whether the contact knows the bucket as linearizable: see <see cref="SetLinearizableAsync"/>.</summary>
+    /// <exception cref="DynamoUnavailableException">The contact did not answer in time.</exception>
+    public async Task<bool> IsLinearizableAsync(
+        NodeAddress contact, string bucket, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        var cluster = await _nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        return cluster.State.IsLinearizable(bucket);
+    }
+
     /// <summary>Applies all parts of a patch or none, and waits until every reachable node uses them.</summary>
     internal Task<ChangedBucket> PatchBucketAsync(
         NodeAddress contact, BucketPatch patch, TimeSpan timeout, Func<BucketOptions, BucketOptions>? change = null,
         CancellationToken cancellation = default) =>
-        new BucketPatcher(_nodes, contact, timeout, cancellation).RunAsync(patch, change);
+        patch[BucketOption.Linearizable] is { } value
+            ? new LinearizableCommand(_nodes, contact, patch.Bucket, isOn: value != 0, timeout, cancellation)
+                .RunAsync(patch.Without(BucketOption.Linearizable))
+            : new BucketPatcher(_nodes, contact, timeout, cancellation).RunAsync(patch, change);
 
     /// <summary>Deletes all keys of a bucket, also those that only hints hold.</summary>
     /// <returns>The members that did not respond: hints that they hold may still arrive.</returns>

@@ -29,7 +29,7 @@ internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counte
             Id = _lastId,
             TimeoutMs = (int)timeout.TotalMilliseconds,
             WantsCodes = level >= FeatureLevel.V060,
-            Stale = level >= FeatureLevel.V070 ? call.Request.Stale : StaleReads.Never,
+            Stale = level >= FeatureLevel.V070 ? cluster.StaleOf(call.Request) : StaleReads.Never,
         };
         if (request is ListRequest list && level >= FeatureLevel.V070) request = list with { KnowsItems = true };
         outbox.Add(node, isAgain && request is PutRequest { Terms: { Operation: not null } terms } update

@@ -40,6 +40,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private readonly Func<NodeId, Backlog> _backlogOf;
     private readonly PoolStarvation _starvation;
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private TimeSpan _refreshInterval;
     private int _idleSweeps;
     private bool _isFlushQueued;
     private bool _isHedgeTimerSet;
@@ -71,7 +72,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _cluster.Open(Context);
         Context.System.EventStream.Subscribe(Self, typeof(DeadLetter));
         Timers.StartPeriodicTimer("sweep", Due.Sweep, SweepInterval);
-        Timers.StartPeriodicTimer("refresh", Due.Refresh, _options.RefreshInterval);
+        RefreshEvery(_options.RefreshInterval);
         _cluster.AskDirectory(Now);
         if (_cluster.UsesTcp) Timers.StartPeriodicTimer("contacts", Due.Contacts, ContactDelay, _options.RefreshInterval);
     }
@@ -324,9 +325,17 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         var isFirst = _cluster.Directory is null;
         if (!_cluster.TryUse(directory)) return;
         _completions.Directory = directory;
+        RefreshEvery(DirectoryQuestions.IntervalFor(directory.State, _options.RefreshInterval));
         if (isFirst) _completions.Connected();
         _queue.Open(Now);
         _log.Debug("node {0} sent the directory: {1} members, ring epoch {2}", directory.Node, directory.State.Members.Count, directory.State.Ring.Epoch);
+    }
+
+    private void RefreshEvery(TimeSpan interval)
+    {
+        if (interval == _refreshInterval) return;
+        _refreshInterval = interval;
+        Timers.StartPeriodicTimer("refresh", Due.Refresh, interval);
     }
 
     private sealed record Flush

@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 using Dynamo.Remoting;
@@ -20,6 +21,9 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     private readonly Dictionary<NodeId, IActorRef> _coordinators = [];
     private readonly ConnectionLog _log = new(options.Loggers.CreateLogger("Dynamo.Client"));
     private IActorRef _entrance = ActorRefs.Nobody;
+
+    // The last state from a node that knows the buckets' options. A founder that has lost its disk and is alone does not.
+    private ClusterState _informed = ClusterState.Empty;
 
     public Router Router { get; } = new(options.AttemptTimeout, backOff: options.AttemptTimeout * 2);
 
@@ -86,6 +90,7 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         Router.Reach.Heard(directory.Node);
         if (!isUsed) return false;
         Directory = directory;
+        if (!Completeness.MayLackBucketOptions(directory.State)) _informed = directory.State;
         _coordinators.Clear();
         return true;
     }
@@ -103,6 +108,14 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
 
     /// <summary>The options of the key's bucket.</summary>
     public BucketOptions OptionsOf(StorageKey key) => Directory!.State.OptionsOf(key.Bucket, Directory.Defaults);
+
+    /// <summary>A node that does not know a bucket as linearizable would serve a stale read of it.</summary>
+    public StaleReads StaleOf(ClientRequest request)
+    {
+        if (request.Stale != StaleReads.Allowed || _informed.BucketTable.Linearizable.Count == 0) return request.Stale;
+        var bucket = request is ListRequest list ? list.Bucket : request.Key.Bucket;
+        return _informed.IsLinearizable(bucket) ? StaleReads.Never : request.Stale;
+    }
 
     /// <summary>Null: the node is no member any more.</summary>
     public IActorRef? CoordinatorOf(NodeId node)

@@ -8,7 +8,6 @@ namespace Dynamo.Client.Typed;
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed class DynamoBucket<T>
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
     private readonly IDynamoClient _client;
     private readonly IDynamoCodec<T> _codec;
     private readonly IConflictResolver<T> _resolver;
@@ -95,6 +94,7 @@ public sealed class DynamoBucket<T>
     /// <summary>
     /// Reads a key, changes its value, and writes it if nobody else has written meanwhile; otherwise it reads and changes again. Concurrent updates of a key
     /// come one after the other, and make no siblings while the nodes agree on who is up (docs/use/conditional-puts.md).
+    /// In a linearizable bucket, they never do.
     /// </summary>
     /// <remarks>
     /// The value keeps its content type and encoding, unless the settings name others. Its TTL restarts, from the
@@ -146,7 +146,8 @@ public sealed class DynamoBucket<T>
     {
         ArgumentNullException.ThrowIfNull(condition);
         ArgumentNullException.ThrowIfNull(mutate);
-        return await ReadAndPutAsync(key, condition, mutate, settings, keepsTtl, maxTries, cancellation).ConfigureAwait(false);
+        return await UpdateInTurnAsync(key, condition, mutate, settings, keepsTtl, maxTries, cancellation)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Reads many keys, some at a time, and gives each result as it comes. A key that fails does not end the others.</summary>
@@ -230,9 +231,22 @@ public sealed class DynamoBucket<T>
         string key, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl, int maxTries,
         CancellationToken cancellation)
     {
-        var outcome = await ReadAndPutAsync(key, static _ => true, mutate, settings, keepsTtl, maxTries, cancellation)
+        var outcome = await UpdateInTurnAsync(key, static _ => true, mutate, settings, keepsTtl, maxTries, cancellation)
             .ConfigureAwait(false);
         return outcome.Current;
+    }
+
+    // In a linearizable bucket, only one update of a key can succeed at a time, and each other one would cost a round.
+    private Task<UpdateOutcome<T>> UpdateInTurnAsync(
+        string key, Func<T?, bool> condition, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl, int maxTries,
+        CancellationToken cancellation)
+    {
+        return _client is DynamoClient client && client.IsLinearizable(Name)
+            ? client.InTurnAsync(Key(key), RunAsync, settings, cancellation)
+            : RunAsync();
+
+        Task<UpdateOutcome<T>> RunAsync() =>
+            ReadAndPutAsync(key, condition, mutate, settings, keepsTtl, maxTries, cancellation);
     }
 
     private async Task<UpdateOutcome<T>> ReadAndPutAsync(
@@ -254,7 +268,7 @@ public sealed class DynamoBucket<T>
                 // Rounding up to the minimum instead would keep a busy key alive for ever.
                 if (ttl < KeptMetadata.MinTtl && tries < maxTries)
                 {
-                    var untilExpired = ttl > TimeSpan.Zero ? ttl.Value + FirstPause : FirstPause;
+                    var untilExpired = ttl > TimeSpan.Zero ? ttl.Value + Conflicts.FirstPause : Conflicts.FirstPause;
                     await clock.PauseAsync(untilExpired, cancellation).ConfigureAwait(false);
                     continue;
                 }
@@ -268,9 +282,7 @@ public sealed class DynamoBucket<T>
             }
             catch (DynamoConditionException) when (tries < maxTries)
             {
-                // Drawn anew each time, so that two writers do not meet again and again.
-                var pause = FirstPause * Math.Pow(2, Math.Min(tries, 8) * ClientClock.Jitter);
-                await clock.PauseAsync(pause, cancellation).ConfigureAwait(false);
+                await Conflicts.BackOffAsync(clock, tries, cancellation).ConfigureAwait(false);
             }
         }
     }

@@ -30,7 +30,13 @@ public sealed record BackupPage(ReadOnlyMemory<byte> Content, int Records, Backu
             if (read.Count == 0) return new BackupPage(to.ToArray(), records, null);
             foreach (var (key, record) in read)
             {
-                var (slice, last) = SetSlices.After(record.Versions, at.Cut == key ? at.CutAt : null, BackupItem.SliceBytes);
+                var committed = record.Versions.Committed();
+                if (committed.IsEmpty)
+                {
+                    at = new BackupPlace(key);
+                    continue;
+                }
+                var (slice, last) = SetSlices.After(committed, at.Cut == key ? at.CutAt : null, BackupItem.SliceBytes);
                 item.Clear();
                 new BackupItem(key, slice).Write(item, scratch);
                 if (to.Length > 0 && to.Length + item.Length > maxBytes) return new BackupPage(to.ToArray(), records, at);

@@ -20,11 +20,20 @@ public sealed class DirectoryQuestions(Random random, ImmutableArray<NodeAddress
 
     // Requests that fail, fail in numbers.
     private static readonly TimeSpan BetweenFailures = TimeSpan.FromSeconds(1);
+    // The nodes detect a failure in two seconds, so a client then knows of it within three.
+    private static readonly TimeSpan MaxLinearizableInterval = TimeSpan.FromMilliseconds(400);
     private bool _isOpen;
     private bool _isUsed;
     private int _asked;
     private TimeSpan _next;
     private TimeSpan _nextFailure;
+
+    /// <summary>
+    /// The time between refreshes. A linearizable write that goes to a paused node ends in doubt, and cannot be sent again,
+    /// so even an idle client must learn of a failure soon.
+    /// </summary>
+    internal static TimeSpan IntervalFor(ClusterState state, TimeSpan configured) =>
+        configured > MaxLinearizableInterval && state.AllLinearizable().Any() ? MaxLinearizableInterval : configured;
 
     /// <summary>
     /// Starts a question: to a member that answers, and through the contacts too if none is known or the last question went unanswered. While the view in use is

@@ -41,7 +41,7 @@ internal sealed class MajorityRead(StorageKey key, QuorumGroup[] groups, Conflic
 
     /// <summary>The <see cref="FeedRow.State"/> of a record once its expired values are buried.</summary>
     public static ulong StateOf(StorageKey key, VersionSet set, long nowMs) => FeedRow.StateOf(
-        VersionCodec.Digest(key, set),
+        VersionCodec.Digest(key, set.Committed()),
         set.Siblings.Where(s => s.IsLive(nowMs) && s.ExpiresMs != 0).Select(s => s.ExpiresMs).DefaultIfEmpty().Min());
 
     /// <summary>Call again once every step has been answered or has failed.</summary>

@@ -9,12 +9,12 @@ namespace Dynamo.Core.Links;
 internal static class SharedRegisters
 {
     public static ImmutableArray<NamedRegister> Of(ClusterState state, string self, string peer) =>
-        [.. state.BucketTable.Registers.Where(named => state.Links.Shares(self, peer, named.Bucket))];
+        [.. state.BucketTable.Registers.Where(named => Crosses(named) && state.Links.Shares(self, peer, named.Bucket))];
 
     /// <summary>A site below feature level 0.9.0 takes none, and is offered them again later.</summary>
     public static ClusterState Adopt(ClusterState state, string self, string peer, IEnumerable<NamedRegister> theirs) =>
         state.Level < FeatureLevel.V090 ? state : theirs
-            .Where(named => IsValid(named) && state.Links.Shares(self, peer, named.Bucket))
+            .Where(named => IsValid(named) && Crosses(named) && state.Links.Shares(self, peer, named.Bucket))
             .Aggregate(state, (merged, named) => merged.With(named));
 
     public static ulong HashOf(ImmutableArray<NamedRegister> registers)
@@ -34,6 +34,9 @@ internal static class SharedRegisters
 
     public static ImmutableArray<NamedRegister> Read(ref ByteReader from) =>
         from.List(4, static (ref item) => new NamedRegister(item.Text(), item.Text(), new(item.Count(), item.Text())));
+
+    // Only the site that has checked its stores may turn the option on.
+    private static bool Crosses(NamedRegister named) => named.Name != LinearizableBuckets.Register;
 
     private static bool IsValid(NamedRegister named) => StorageKey.WhyNotBucket(named.Bucket) is null
         && !named.Name.Contains(' ', StringComparison.Ordinal) && named.Register.Version < long.MaxValue / 2;

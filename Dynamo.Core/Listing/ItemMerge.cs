@@ -27,7 +27,7 @@ internal static class ItemMerge
         var sets = new Dictionary<StorageKey, VersionSet>(max);
         foreach (var (page, sent) in replicas)
             for (var i = 0; i < sent.Length; i++)
-                if (sent[i] is { IsKnownByDigest: true } set) sets[page.Keys[i].Key] = set;
+                if (sent[i] is { IsKnownByDigest: true } set && !set.HasProposal()) sets[page.Keys[i].Key] = set;
         return new(
             ImmutableArray.CreateRange(merged.Keys, key =>
                 new MergedItem(key.Key, key.IsSure ? sets.GetValueOrDefault(key.Key) : null)),

@@ -28,6 +28,14 @@ internal sealed class BucketTable(ImmutableSortedDictionary<string, BucketState>
         [.. records.SelectMany(
             record => record.Value.Registers.ByName, (of, entry) => new NamedRegister(of.Key, entry.Key, entry.Value))];
 
+    /// <summary>The buckets that are linearizable, or whose option is being switched.</summary>
+    public IReadOnlyDictionary<string, Linearizability> Linearizable => field ??= (
+        from named in Registers
+        where named.Name == LinearizableBuckets.Register
+        let value = LinearizableBuckets.Parse(named.Register)
+        where value != Linearizability.Off
+        select (named.Bucket, value)).ToDictionary(StringComparer.Ordinal);
+
     public BucketState this[string name] => records.TryGetValue(name, out var record) ? record : BucketState.None;
 
     /// <summary>Enforces <see cref="MaxBuckets"/>.</summary>

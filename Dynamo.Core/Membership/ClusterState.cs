@@ -154,7 +154,8 @@ public sealed record ClusterState(
 
     /// <summary>The distinct quorums of all buckets.</summary>
     internal IEnumerable<QuorumRules> Quorums(BucketOptions fallback) =>
-        Buckets.Values.Select(bucket => bucket.Options.Quorum).Append(fallback.Quorum).Distinct();
+        Buckets.Select(bucket => this.QuorumInForce(bucket.Key, bucket.Value.Options.Quorum)).Append(fallback.Quorum)
+            .Distinct();
 
     /// <summary>The treatment of concurrent writes of the key.</summary>
     public ConflictMode ModeOf(StorageKey key, BucketOptions fallback) => OptionsOf(key.Bucket, fallback).Conflicts;

@@ -17,7 +17,8 @@ internal static class StaleReadRules
     public const string Hint = "with allow-stale, a get or listing is served from the replicas that respond";
 
     public static bool Allow(this StaleReads asked, ClusterState state, string bucket) =>
-        asked == StaleReads.Allowed || (asked == StaleReads.AsBucket && state.AllowsStale(bucket));
+        (asked == StaleReads.Allowed || (asked == StaleReads.AsBucket && state.AllowsStale(bucket)))
+        && !state.IsLinearizable(bucket);
 
     public static bool AllowsStale(this ClusterState state, string bucket) => state.BucketTable[bucket].Stale.IsAllowed;
 

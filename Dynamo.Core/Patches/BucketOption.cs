@@ -31,6 +31,16 @@ internal abstract record BucketOption(string Name, string JsonName, OptionType T
         "protected", "protected", OptionType.Switch, "on: refuse drop-bucket, a restore into the bucket, and a shorter TTL.",
         "it is protected", FeatureLevel.V090, whyNot: _ => null);
 
+    /// <summary>A patch cannot set it: see <see cref="LinearizableSwitch"/>.</summary>
+    public static readonly RegisterOption Linearizable = new(
+        LinearizableBuckets.Register, "linearizable", OptionType.Switch,
+        "on: make each key a linearizable register, whose requests need a majority of its primaries. "
+        + "The bucket must be empty, also for off.",
+        "it is linearizable",
+        (state, bucket) =>
+            LinearizableSwitch.RegisterOf(state, bucket).Version == 0 ? null : state.IsLinearizable(bucket) ? 1 : 0,
+        (state, bucket, _, _) => (state, $"bucket {bucket}: a patch cannot switch the option linearizable"));
+
     public static readonly FieldOption[] Fields =
     [
         Quorum("n", "Replicas per key.", q => q.N, (q, n) => q with { N = n }),
@@ -49,7 +59,7 @@ internal abstract record BucketOption(string Name, string JsonName, OptionType T
     ];
 
     /// <summary>A new option is one more <see cref="RegisterOption.Tagged"/> in this list.</summary>
-    public static readonly RegisterOption[] Registers = [AllowStale, Feed, Protected];
+    public static readonly RegisterOption[] Registers = [AllowStale, Feed, Protected, Linearizable];
 
     public static IEnumerable<BucketOption> All => [.. Fields, .. Registers];
 

@@ -47,6 +47,8 @@ internal sealed record BucketPatch(string Bucket)
     public BucketPatch With(BucketOption option, long? value) =>
         value is { } given ? this with { Values = Values.SetItem(option.Name, given) } : this;
 
+    public BucketPatch Without(BucketOption option) => this with { Values = Values.Remove(option.Name) };
+
     /// <summary>Sets the fields that differ from the former options, or all fields.</summary>
     public BucketPatch With(BucketOptions? options, BucketOptions? former = null) => options is null ? this : BucketOption.Fields
         .Where(option => former is null || option.Get(former) != option.Get(options))
@@ -63,6 +65,7 @@ internal sealed record BucketPatch(string Bucket)
         if (Values.Keys.Except(BucketOption.All.Select(option => option.Name)).FirstOrDefault() is { } unknown)
             refused ??= $"node {at.Self.Id} knows no bucket option '{unknown}'";
         refused ??= Protection.WhyNot(state, this, at.Defaults);
+        refused ??= LinearizableSwitch.WhyPinned(state, this, at);
         if (refused is null && SetsFields)
             (state, refused) = BucketChange.Set(state, at.Self, Bucket, Over(state.OptionsOf(Bucket, at.Defaults)), at.Site);
         if (refused is null && Sites is { } sites) (state, refused) = SetSites(state, at.Site, sites);

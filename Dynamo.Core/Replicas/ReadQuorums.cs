@@ -17,6 +17,8 @@ internal static class ReadQuorums
         var move = view.State.MoveOf(bucket)
             ?? throw new InvalidOperationException($"it is unknown whether the N of bucket {bucket} is changing");
         var replicas = new ReplicaSet(view.State.Ring, partition, rules.N, move.IsOpen ? move : null);
+        if (view.State.IsLinearizable(bucket))
+            return [.. Majorities(replicas), .. FormerMajorities(view.State, move, partition)];
         var isStrict = purpose is ReadPurpose.Get or ReadPurpose.Page ? rules.PR > 0 : purpose != ReadPurpose.QueriedGet;
         var current = purpose switch
         {

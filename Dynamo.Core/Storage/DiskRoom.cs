@@ -47,7 +47,7 @@ public static class DiskRoomRules
 
     public static bool Admits(this DiskRoom room, Mutation mutation, VersionSet before, VersionSet after)
     {
-        if (room < DiskRoom.Full || after.IsEmpty) return true;
+        if (room < DiskRoom.Full || after.IsEmpty || mutation.IsVote) return true;
         foreach (var sibling in after.Siblings)
         {
             if (!sibling.IsTombstone && !before.Has(sibling.Dot))

@@ -101,6 +101,11 @@ public abstract record Mutation(RecordKey Key)
     /// <summary>The dots that the mutation has seen.</summary>
     public virtual CausalContext Seen => CausalContext.Empty;
 
+    /// <summary>
+    /// The mutation is a vote in a round. It is synced whatever the store's durability, and a full disk takes it.
+    /// </summary>
+    internal virtual bool IsVote => false;
+
     /// <returns>The record is removed if <see cref="Applied.Versions"/> is empty.</returns>
     public abstract Applied Apply(Record current, MintingStore store);
 }

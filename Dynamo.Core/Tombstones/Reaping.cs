@@ -1,6 +1,7 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Versioning;
 
 namespace Dynamo.Core.Tombstones;
 
@@ -49,6 +50,12 @@ public sealed class Reaping(ClusterView view, BucketOptions fallback)
         return _witnesses[partition] = _vouched.Value?.Vouches is not { } vouches ? [.. Witnesses.Select(member => member.Id)]
             : [.. _placement.Owners(partition).Union(vouches.Where(v => v.Held.Contains(partition)).Select(v => v.Member))];
     }
+
+    /// <summary>The record has only tombstones and ballots, and every later ballot will be higher than those.</summary>
+    /// <param name="minClusterMs">No node's cluster time is before this; null: the clocks are not confirmed.</param>
+    internal static bool MayForget(VersionSet record, long? minClusterMs, TimeSpan grace) =>
+        record.IsDeleted
+        && (record.Promised() == 0 || Ballots.TimeOf(record.Promised()) + (long)grace.TotalMilliseconds <= minClusterMs);
 
     public bool IsFirstPrimary(StorageKey key) => Primaries(key)[0] == view.Self;
 

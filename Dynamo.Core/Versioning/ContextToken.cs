@@ -33,6 +33,8 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
     internal byte[] Seal(CausalContext context, StorageKey key, ImmutableArray<UpdateLog.Entry> unsettled)
     {
         _written.Clear();
+        // A round that changes nothing must keep the key's ETag.
+        context = context.WithoutBallots();
         VersionCodec.Write(_written, context, UnsettledUpdates.Encode(context, unsettled));
         var token = new byte[1 + _written.Length + TagBytes];
         token[0] = Form;

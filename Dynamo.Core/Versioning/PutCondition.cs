@@ -42,7 +42,7 @@ public static class PutConditions
                 var live = held.Siblings.Count(s => s.IsLive(nowMs));
                 return live == 0 ? null : $"the key has {(live == 1 ? "a value" : $"{live} values")}";
             case PutCondition.IfContext:
-                var unseen = held.Siblings.Count(s => !write.Context.Covers(s.Dot));
+                var unseen = held.Siblings.Count(s => !s.IsProposal && !write.Context.Covers(s.Dot));
                 return unseen == 0 ? null : $"the key has {(unseen == 1 ? "a write" : $"{unseen} writes")} that the context has not seen";
             default:
                 return null;

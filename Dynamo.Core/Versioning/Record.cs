@@ -83,6 +83,12 @@ public sealed record Record(long TenureStart, VersionSet Versions)
         return false;
     }
 
-    private bool IsUnknown(DotRun run, StoreId store, long sequence) => run.Tenure.Store == store
-        && (run.Tenure.Start > sequence || (run.Tenure.Start == TenureStart && !Versions.Clock.Covers(run)));
+    private bool IsUnknown(DotRun run, StoreId store, long sequence)
+    {
+        var isOfRound = run.Tenure == Ballots.WriterOf(store, run.Tenure.Start);
+        if (run.Tenure.Store != store && !isOfRound) return false;
+        if (run.Tenure.Start > sequence) return true;
+        // A round's commit may reach other stores first, but its promise never does.
+        return run.Tenure.Start == TenureStart && (isOfRound ? run.Last > Versions.Promised() : !Versions.Clock.Covers(run));
+    }
 }

@@ -16,7 +16,12 @@ public sealed record Sibling(
     /// <summary>Approximate encoded size.</summary>
     internal int Bytes => VersionSet.SiblingBytes + Value.Length + (Content?.Bytes ?? 0);
 
-    public bool IsLive(long nowMs) => !IsTombstone && !IsExpired(nowMs);
+    /// <summary>
+    /// The sibling is no value, but the proposed next state of a linearizable key: see <see cref="Ballots"/>.
+    /// </summary>
+    internal bool IsProposal => Ballots.IsProposal(Dot);
+
+    public bool IsLive(long nowMs) => !IsTombstone && !IsExpired(nowMs) && !IsProposal;
 
     public bool IsExpired(long nowMs) => ExpiresMs != 0 && nowMs >= ExpiresMs;
 

@@ -83,8 +83,11 @@ internal sealed class UpdateLog
 
     public UpdateLog With(Entry update) => update.WriteId == 0 ? this : Merge(new UpdateLog([update], Deleted, Retired));
 
-    public UpdateLog WithDeleted(CausalContext deleted) =>
-        Deleted.Covers(deleted) ? this : new(_entries, Deleted.Join(deleted), Retired);
+    public UpdateLog WithDeleted(CausalContext deleted)
+    {
+        var writes = deleted.WithoutBallots();
+        return Deleted.Covers(writes) ? this : new(_entries, Deleted.Join(writes), Retired);
+    }
 
     /// <summary>Retires the tenures whose updates would have left the window if their store had kept its id.</summary>
     /// <param name="lineage">The tenures that one store has had of the key, newest first. All but the first have ended.</param>

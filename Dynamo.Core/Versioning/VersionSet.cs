@@ -183,7 +183,7 @@ public sealed class VersionSet : IEquatable<VersionSet>
             if (!Has(theirs.Dot) && !Clock.Covers(theirs.Dot)) merged.Add(theirs);
 
         // The bucket was a last-write-wins one: each side has seen the other's write, and kept its own. Only here may the order of merges matter; replicas still become equal.
-        if (merged.Count == 0 && !Siblings.IsEmpty) return MergeLast(other);
+        if (merged.Count == 0 && Siblings.Any(s => !s.IsProposal)) return MergeLast(other);
 
         // The same object shows the store that nothing changed, so it has nothing to write.
         if (kept == Siblings.Length && merged.Count == kept && Clock.Covers(other.Clock)) return this;

@@ -5,6 +5,7 @@ using Dynamo.Client.Documents;
 using Dynamo.Client.Indexes;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Indexes;
+using Dynamo.Core.Patches;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Errors;
@@ -76,7 +77,9 @@ internal sealed class BucketRoutes(NodeAccess node)
             bucket, await Body.JsonAsync(
                 http, node.MaxValueBytes, HttpJson.Plain.DictionaryStringJsonElement, BucketOrder.Example));
         var cluster = await node.Admin.ClusterAsync(node.Self, timeout, http.RequestAborted);
-        if (patch.Over(cluster.Bucket(bucket).Options).WhyNot(bucket) is { } reason)
+        var options = patch.Over(cluster.Bucket(bucket).Options);
+        if (patch[BucketOption.Linearizable] == 1) options = LinearizableSwitch.Pinned(options);
+        if (options.WhyNot(bucket) is { } reason)
             throw new ProblemException(400, reason);
         if (!isConfirmed && cluster.ShortfallAfter(patch) is { } harm)
             throw new ProblemException(409, $"{harm}. Join more nodes first, or add \"yes\":true", "yes");

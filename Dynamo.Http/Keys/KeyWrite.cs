@@ -33,13 +33,16 @@ internal sealed class KeyWrite(
         if (!_conditions.IsEmpty)
             return await CompareAndSetAsync(
                 mustExist: context.IsNone, seen => client.TryDeleteIfUnchangedAsync(key, seen, settings, _aborted));
-        if (context.IsNone)
+        if (!context.IsNone) return await client.TryDeleteAsync(key, context, settings, _aborted);
+        // In a linearizable bucket, a write between the read and the delete makes the delete fail.
+        for (var tries = 1; ; tries++)
         {
             var read = await ReadAsync(mustExist: true);
             if (!read.IsDone) return read.Problem;
-            context = read.Value.Context;
+            var result = await client.TryDeleteAsync(key, read.Value.Context, settings, _aborted);
+            if (result.Error is not DynamoConditionException || tries == Conflicts.MaxTries) return result;
+            await Conflicts.BackOffAsync(client.Clock, tries, _aborted);
         }
-        return await client.TryDeleteAsync(key, context, settings, _aborted);
     }
 
     // A lost race is evaluated again, because the preconditions may hold for the new value too (If-Match: *).

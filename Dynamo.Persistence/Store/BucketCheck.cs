@@ -28,6 +28,9 @@ internal sealed class BucketCheck(IDynamoClient client, Layout layout, RequestSe
         for (var puts = 0; ; puts++)
         {
             var marker = await client.GetAsync(layout.Marker, majority).ConfigureAwait(false);
+            if (client is DynamoClient connected && connected.IsLinearizable(layout.Bucket))
+                throw new DynamoBadRequestException(
+                    $"the journal needs siblings, and bucket {layout.Bucket} is linearizable: use another bucket");
             foreach (var value in marker.Values)
                 StoredValue.Decode(layout.Marker, value, bytes => StoredValue.Open(bytes).AtEnd);
             _hasPassed = marker.Values.Count >= 2;

@@ -19,6 +19,12 @@ public sealed record TakeSnapshot(ulong Id, int Partitions) : IWireMessage
     public bool KnowsItems { get; init; }
 }
 
+/// <summary>
+/// The asker's manifest keeps the option linearizable. Others are refused a snapshot while a bucket has that option. Needs
+/// feature level 0.11.0.
+/// </summary>
+internal sealed record TakeLinearizableSnapshot(TakeSnapshot Take) : IWireMessage;
+
 /// <summary>Asks how far a snapshot is; answered as <see cref="TakeSnapshot"/> is.</summary>
 public sealed record SnapshotQuery(ulong Id) : IWireMessage;
 

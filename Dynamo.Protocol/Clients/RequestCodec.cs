@@ -20,6 +20,9 @@ internal static class RequestCodec
     private const byte Get = 1, Put = 2, Delete = 3, PutOnTerms = 4, List = 5, Traced = 6, GetContext = 7, ListAll = 8;
     private const byte ListWithItems = 9, ListAllWithItems = 10, Query = 11, GetQueried = 12;
 
+    // For linearizable buckets, and so only from feature level 0.11.0 on.
+    private const byte GetForwarded = 13;
+
     // A flag in the kind, and the two bits below it, which hold StaleReads.
     private const byte WantsCodes = 0x80;
     private const int StaleShift = 5, KindMask = (1 << StaleShift) - 1;
@@ -85,6 +88,7 @@ internal static class RequestCodec
             PutRequest { Terms: not null } or PutRequest { Content: not null } => PutOnTerms,
             PutRequest { IsDelete: true } => Delete,
             PutRequest => Put,
+            GetRequest { IsForwarded: true } => GetForwarded,
             GetRequest { IsContextOnly: true } => GetContext,
             GetRequest { IsQueried: true } => GetQueried,
             QueryRequest => Query,
@@ -94,7 +98,7 @@ internal static class RequestCodec
         to.Count(request.Id);
         to.Key(request.Key);
         to.Count(request.TimeoutMs);
-        // Gets are never forwarded, so older nodes ignore this byte in them.
+        // A forwarded get has a kind of its own, and older nodes ignore this byte in a get.
         to.Bool(request is GetRequest get ? get.WantsMetadata : request.IsForwarded);
         Write(to, request.Quorum);
         if (request is QueryRequest query)
@@ -152,7 +156,7 @@ internal static class RequestCodec
     private static ClientRequest ReadRequest(ref ByteReader from, byte flagged)
     {
         var (kind, wantsCodes, stale) = (flagged & KindMask, flagged >= WantsCodes, (StaleReads)((flagged & ~WantsCodes) >> StaleShift));
-        if (kind is < Get or Traced or > GetQueried
+        if (kind is < Get or Traced or > GetForwarded
             || stale > (kind is Get or List or ListWithItems or Query or GetQueried ? StaleReads.Allowed : StaleReads.Never))
             throw new MalformedBytesException($"unknown request kind {flagged}");
         var id = from.Count();
@@ -172,8 +176,8 @@ internal static class RequestCodec
         if (kind == Query)
             return new QueryRequest(id, key, ItemsCodec.ReadRange(ref from), from.Int(), quorum, timeout)
             { WantsCodes = wantsCodes, Stale = stale };
-        if (kind is Get or GetContext or GetQueried)
-            return new GetRequest(id, key, quorum, timeout)
+        if (kind is Get or GetContext or GetQueried or GetForwarded)
+            return new GetRequest(id, key, quorum, timeout, IsForwarded: kind == GetForwarded)
             {
                 WantsMetadata = forwarded,
                 WantsCodes = wantsCodes,

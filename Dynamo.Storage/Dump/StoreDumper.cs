@@ -1,6 +1,7 @@
 using Dynamo.Core.Backup;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 using Dynamo.Storage.Store;
 
@@ -48,7 +49,8 @@ internal sealed class StoreDumper(Stream to, CancellationToken cancellation)
         foreach (var (key, record) in source.Records((reason, _) => NoteDamage(reason)))
         {
             cancellation.ThrowIfCancellationRequested();
-            new BackupItem(key.Key, record.Versions).Write(page, scratch);
+            if (record.Versions.Committed() is { IsEmpty: false } committed)
+                new BackupItem(key.Key, committed).Write(page, scratch);
             records++;
             if (key.HintFor == RecordKey.SetAside) setAside++;
             else if (key.HintFor is not null) hints++;

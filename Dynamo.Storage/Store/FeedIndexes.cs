@@ -22,7 +22,7 @@ internal sealed class FeedIndexes(
 
     public static void PutRow(RowBatch batch, string bucket, StorageKey key, SummaryRow summary)
     {
-        batch.Values.Fixed64(FeedRow.StateOf(summary.Digest, summary.ExpiresMs));
+        batch.Values.Fixed64(summary.CommittedState ?? FeedRow.StateOf(summary.Digest, summary.ExpiresMs));
         batch.Values.Count(summary.Bytes);
         batch.Put(Table.Due, RowKeys.Due(RowKeys.FeedQueue(bucket), new DueKey(summary.FeedAt, key)));
     }
@@ -62,13 +62,15 @@ internal sealed class FeedIndexes(
             // Two keys with one token share a position, and so a page.
             if (commit > writer.State.Commits || (isFull && next != at)) return isEnd = false;
             at = next;
-            if (!prefix.Matches(key))
+            var stored = ByteReader.OfLent(value);
+            var state = stored.Fixed64();
+            // State 0: the record has only ballots.
+            if (state == 0 || !prefix.Matches(key))
             {
                 skipped++;
                 return true;
             }
-            var stored = ByteReader.OfLent(value);
-            page.Add(new FeedRow(key, stored.Fixed64()));
+            page.Add(new FeedRow(key, state));
             (bytes, keyBytes) = (bytes + stored.Count(), keyBytes + key.Encoded.Length);
             return true;
         });

@@ -15,6 +15,11 @@ internal readonly record struct SummaryRow(ulong Digest, int Bytes, long LiveUnt
     /// <summary>The commit under which a feed has indexed the record; 0: none has.</summary>
     public long FeedAt { get; init; }
 
+    /// <summary>
+    /// In a record with ballots: the <see cref="FeedRow.State"/> of its committed part, or 0 if that is empty.
+    /// </summary>
+    public ulong? CommittedState { get; init; }
+
     public bool Exists => Bytes > 0;
 
     /// <summary>The record is a tombstone in its bucket's own queue.</summary>
@@ -27,13 +32,14 @@ internal readonly record struct SummaryRow(ulong Digest, int Bytes, long LiveUnt
         var (liveUntilMs, expiresMs) = (0L, long.MaxValue);
         foreach (var sibling in record.Versions.Siblings)
         {
-            if (sibling.IsTombstone) continue;
+            if (sibling.IsTombstone || sibling.IsProposal) continue;
             var endMs = sibling.ExpiresMs == 0 ? long.MaxValue : Math.Max(1, sibling.ExpiresMs);
             (liveUntilMs, expiresMs) = (Math.Max(liveUntilMs, endMs), Math.Min(expiresMs, endMs));
         }
-        return new SummaryRow(
+        var row = new SummaryRow(
             record.Digest(key), key.Encoded.Length + record.EncodedBytes, liveUntilMs,
             expiresMs == long.MaxValue ? 0 : expiresMs, liveUntilMs == 0 ? commit : 0);
+        return record.Versions.Promised() == 0 ? row : row.WithBallots(key, record.Versions);
     }
 
     public static SummaryRow Read(ReadOnlySpan<byte> row)
@@ -43,6 +49,7 @@ internal readonly record struct SummaryRow(ulong Digest, int Bytes, long LiveUnt
         return new SummaryRow(digest, bytes, liveUntilMs < 0 ? long.MaxValue : liveUntilMs, from.Count(), from.Count())
         {
             FeedAt = from.AtEnd ? 0 : from.Count(),
+            CommittedState = from.AtEnd ? null : from.Fixed64(),
         };
     }
 
@@ -53,8 +60,20 @@ internal readonly record struct SummaryRow(ulong Digest, int Bytes, long LiveUnt
         to.Signed(LiveUntilMs == long.MaxValue ? -1 : LiveUntilMs);
         to.Count(ExpiresMs);
         to.Count(DeletedAt);
-        if (FeedAt != 0) to.Count(FeedAt);
+        if (FeedAt != 0 || CommittedState is not null) to.Count(FeedAt);
+        if (CommittedState is { } state) to.Fixed64(state);
     }
 
     public KeySummary For(StorageKey key) => new(key, Digest, Bytes, LiveUntilMs);
+
+    // A proposal keeps the record from being reaped, and queues it like an expiry, so that an abandoned round is finished.
+    private SummaryRow WithBallots(StorageKey key, VersionSet set)
+    {
+        var committed = set.Committed();
+        var state = committed.IsEmpty ? 0 : FeedRow.StateOf(VersionCodec.Digest(key, committed), ExpiresMs);
+        if (!set.HasProposal()) return this with { CommittedState = state };
+        var proposedMs = Math.Max(1, Ballots.TimeOf(set.Accepted()));
+        var dueMs = ExpiresMs == 0 ? proposedMs : Math.Min(ExpiresMs, proposedMs);
+        return this with { CommittedState = state, ExpiresMs = dueMs, DeletedAt = 0 };
+    }
 }

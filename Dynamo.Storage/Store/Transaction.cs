@@ -65,6 +65,8 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
         if (_minting?.Store != State.Id)
             _minting = new MintingStore(State.Id, () => ++State.Sequence) { FormerIds = State.FormerIds };
         var applied = mutation.Apply(record.After, _minting);
+        // Also if nothing changes: a repair may have stored the same set without a sync.
+        ForcesSync |= mutation.IsVote && State.IsUnsynced;
         // Also for a resent write that changes nothing: its first coordinator may never send it.
         if (_isJournaling && applied.Minted is { } dot) _minted.Add(new JournalEntry(key, dot));
         if (!applied.IsChange) return applied;

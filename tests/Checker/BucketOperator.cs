@@ -32,6 +32,8 @@ public sealed class BucketOperator(
             await (random.Next(7) switch
             {
                 0 when Drops && random.Next(2) == 0 => DropProtectedAsync(),
+                1 when Drops && workload.History.Buckets.ContainsKey(Workload.Registers) && random.Next(2) == 0 =>
+                    DropAsync(Workload.Registers),
                 0 or 1 when Drops => DropAsync(),
                 3 or 4 when NextQuorum is not null => SetQuorumAsync(NextQuorum()),
                 _ when !workload.HasTtls => Task.CompletedTask,
@@ -43,7 +45,7 @@ public sealed class BucketOperator(
         }
     }
 
-    public Task DropAsync() => DropAsync(new Operation(Verb.Drop, new Key(Workload.Scratch, "")));
+    public Task DropAsync(string bucket = Workload.Scratch) => DropAsync(new Operation(Verb.Drop, new Key(bucket, "")));
 
     /// <summary>Tries a drop while the bucket is protected. Later reads must still find its keys.</summary>
     public async Task DropProtectedAsync()
@@ -59,7 +61,7 @@ public sealed class BucketOperator(
     }
 
     private Task DropAsync(Operation drop) => RunAsync(drop, async contact =>
-        (await admin.DropBucketAsync(contact, client, Workload.Scratch, Timeout)).Select(node => node.Name));
+        (await admin.DropBucketAsync(contact, client, drop.Key.Bucket, Timeout)).Select(node => node.Name));
 
     private async Task SetProtectedAsync(bool isProtected)
     {
@@ -130,7 +132,7 @@ public sealed class BucketOperator(
     public async Task SetQuorumAsync(QuorumRules quorum, string? bucket = null)
     {
         var history = workload.History;
-        bucket ??= random.GetItems([.. history.Buckets.Keys], 1)[0];
+        bucket ??= random.GetItems([.. history.Buckets.Keys.Except([Workload.Registers])], 1)[0];
         var change = new Operation(Verb.SetQuorum, new Key(bucket, "")) { Quorum = quorum };
         // The replicas take at least this long to adjust.
         if (quorum.N != workload.Quorums[bucket].N) history.Begin(ChangeOfN).End = history.Now + 3;

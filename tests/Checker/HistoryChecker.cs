@@ -16,6 +16,7 @@ public sealed class HistoryChecker
         (_key, _bucket, _model) = (key, bucket, new KeyModel(key, operations, bucket, history.ClockError));
         foreach (var operation in operations) Check(operation);
         CheckRaces(history);
+        if (key.Bucket == Workload.Registers) CheckRegister(history, operations);
     }
 
     private Tally Tally => _bucket.Tally;
@@ -166,6 +167,22 @@ public sealed class HistoryChecker
         bool HaveOneJudge(Operation one, Operation other) => one.CheckedBy is not null && one.CheckedBy == other.CheckedBy
             && Math.Max(one.End, other.End) is var end && !history.Losses.Exists(at => one.Start <= at && at <= end)
             && !_bucket.MeetsRingChange(one.Start, end);
+    }
+
+    private void CheckRegister(History history, Operation[] operations)
+    {
+        Tally.Judges(Rule.Linearizable);
+        var drops = Array.FindAll(operations, o => o is { Verb: Verb.Drop, MayHaveEffect: true });
+        var register = new RegisterHistory(operations.Where(o => o.Key == _key), MayVanishFrom, _bucket.MayRepeat);
+        if (register.WhyNot() is { } reason) _found.Add(new(Rule.Linearizable, reason));
+
+        double MayVanishFrom(Operation write)
+        {
+            var expiry = write.Start + _bucket.TtlsOf(write).Min();
+            if (Tally.Grants(Excuse.WrongClocks, double.IsFinite(expiry))) expiry -= history.ClockError;
+            return drops.Where(drop => write.Start <= drop.End || drop.End < drop.Start).Select(drop => drop.Start)
+                .Append(expiry).Min();
+        }
     }
 
     private bool MayHaveChanged(Operation denied)

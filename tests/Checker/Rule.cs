@@ -14,6 +14,7 @@ public enum Rule
     AtomicMaps,
     TrueConditions,
     OneWinner,
+    Linearizable,
     Expiry,
     KeptTtl,
     CompleteListing,

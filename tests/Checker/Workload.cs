@@ -17,6 +17,9 @@ public sealed class Workload(
 
     /// <summary>The bucket that is dropped.</summary>
     public const string Scratch = "scratch";
+    /// <summary>The linearizable bucket, in the runs that have one.</summary>
+    public const string Registers = "registers";
+
     public const double BriefTtl = 3;
     private int _fresh;
 
@@ -93,22 +96,22 @@ public sealed class Workload(
     }
 
     /// <summary>All clients update one new key at once through typed buckets, so that most have to try again.</summary>
-    public async Task RaceUpdatesAsync(bool isStrict)
+    public async Task RaceUpdatesAsync(bool isStrict, string bucket = Plain)
     {
-        var key = FreshKey(Plain);
+        var key = FreshKey(bucket);
         ClientEndpoint[] clients = [.. endpoints.OfType<ClientEndpoint>()];
         await Task.WhenAll([.. clients.Select(client => client.UpdateAsync(key, QuorumOf(key, isStrict), this))]);
         await SendAsync(endpoints[0], isStrict, new Operation(Verb.Get, key));
     }
 
     /// <summary>All endpoints create one key at once, and then all replace its value at once.</summary>
-    public async Task RaceAsync()
+    public async Task RaceAsync(string bucket = Plain)
     {
-        var key = FreshKey(Plain);
+        var key = FreshKey(bucket);
         await AllAsync(() => new Operation(Verb.PutIfAbsent, key));
         if (await SendAsync(endpoints[0], false, new Operation(Verb.Get, key)) is not { Shown.Count: > 0 } get) return;
         await AllAsync(() => new Operation(Verb.PutIfUnchanged, key) { Basis = get, Saw = get.Shown });
-        if (endpoints.Any(endpoint => endpoint.Supports(Verb.PutIfPresent))) await ContendAsync();
+        if (bucket == Plain && endpoints.Any(endpoint => endpoint.Supports(Verb.PutIfPresent))) await ContendAsync();
 
         Task AllAsync(Func<Operation> put) => Task.WhenAll([.. endpoints.Select(to => SendAsync(to, false, put()))]);
     }

@@ -64,7 +64,7 @@ public sealed class FolderTargetTests : IDisposable
     [Fact]
     public async Task A_list_of_parts_that_is_damaged_or_newer_is_refused()
     {
-        var backup = new Manifest(Manifest.DeltasForm + 1, "dynamo", default, 8, Core.Buckets.BucketOptions.Default, new Dictionary<string, Core.Buckets.BucketOptions>(), [], [], false, []);
+        var backup = new Manifest(Manifest.LinearizableForm + 1, "dynamo", default, 8, Core.Buckets.BucketOptions.Default, new Dictionary<string, Core.Buckets.BucketOptions>(), [], [], false, []);
         using var files = BackupTargets.Open(_folder.Path);
         var catalog = new BackupCatalog(files);
         var name = await catalog.WriteAsync(backup, default);

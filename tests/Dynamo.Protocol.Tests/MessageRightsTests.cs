@@ -50,7 +50,8 @@ public sealed class MessageRightsTests
         var messages = CodecRegistry.ByManifest.Values
             .Where(form => allowed.Any(start => form.Manifest.StartsWith(start, StringComparison.Ordinal)))
                 .Select(form => form.Type);
-        var batched = typeof(ClientRequest).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(ClientRequest)));
+        var batched = typeof(ClientRequest).Assembly.GetTypes()
+            .Where(type => type.IsSubclassOf(typeof(ClientRequest)) && !CodecRegistry.ByType.ContainsKey(type));
         Assert.Equal(messages.Except([typeof(ClientBatch)]).Union(batched).ToHashSet(), Listed.ToHashSet());
     }
 

@@ -8,6 +8,7 @@ using Dynamo.Core.DataTypes;
 using Dynamo.Core.FailureDetection;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Linearizable;
 using Dynamo.Core.Links;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Measurement;
@@ -235,6 +236,19 @@ internal static class Samples
         ["items request"] =
             new ItemsRequest(Item, new SortRange([1], [2], IsDescending: true), 20, WantsSets: true) { AllowsStale = true },
         ["items page"] = new ItemsPage(new(new([new(Item, 7, true), new(Item, 8, false)], Item, false), [Apple, null]), true),
+        ["forwarded get"] = new ClientBatch([new GetRequest(1, Cart, QuorumOverrides.None, 3000, IsForwarded: true)]),
+        ["steps"] = new StepBatch(
+        [
+            new(Cart, RoundStep.Promise, Ballots.Promise(7), new(2, 9, 3), StoresValue: true, KnownDigest: 5),
+            new(Cart, RoundStep.Accept, Ballots.Proposal(7, Apple), new(2, 9, 3), StoresValue: false, KnownDigest: 0),
+        ]),
+        ["votes"] = new Votes(
+            [Vote.Abstention, new(VoteKind.Outbid, Promised: 8), new(VoteKind.Counts, Ballots.Commit(7, Apple)), Vote.Withheld]),
+        ["adopt"] = new AdoptRequest(1, Cart, Apple, 3000, IsForwarded: true),
+        ["switch linearizable"] = new SwitchLinearizable("b", Linearizability.TurningOn, 300),
+        ["held keys request"] = new HeldKeysRequest("b", Cart, SkipsLive: true),
+        ["held keys"] = new HeldKeys([Cart], Cart),
+        ["take linearizable snapshot"] = new TakeLinearizableSnapshot(new(1, 16) { KnowsItems = true }),
         ["items held query"] = ItemsHeldQuery.Instance,
         ["items held"] = new ItemsHeld(true),
         ["query"] = new ClientBatch(

@@ -38,6 +38,8 @@ internal sealed class ClusterRun
         _world = new SimWorld(seed, kind.KeepsLog) { Mutation = kind.Wire };
         _random = _world.Stream("shape");
         _scenario = kind.Drawn(_random) with { HasGoodClocks = _world.Stream("clocks").Next(2) == 0 };
+        if (_scenario is { IsSwarm: true, IsPinned: false } && _world.Stream("registers").Next(2) == 0)
+            _scenario = _scenario.WithRegisters();
         (string Name, Scenario Scenario)[] sites = _scenario.Sites == 1 ? [("", _scenario)] : LinkedSites.DrawSites(_scenario, _random);
         var options = Array.ConvertAll(sites, site => SimSite.OptionsOf(site.Scenario, site.Name, _random));
         var shape = options[0].Shape;
@@ -98,6 +100,8 @@ internal sealed class ClusterRun
         foreach (var spare in Host.Cluster.Nodes.Skip(Host.Cluster.Shape.Nodes).Where(_ => _scenario.IsSwarm)) Host.Cluster.Start(spare);
         foreach (var site in _sites) site.Cluster.MakeBuckets();
         _links?.KeepBucketsLocal();
+        if (_scenario is { HasRegisters: true, Wire: not WireMutation.RoundsSkipped })
+            Host.MakeLinearizable(Workload.Registers);
         if (_scenario.HasIndex) _apps.Add((Host, Indexes.IndexUsers.In(Host)));
         if (_scenario.HasTenant) _apps.Add((Host, Access.Tenants.In(Host)));
         if (_scenario.HasJournals) _apps.Add((Host, JournalApplication.In(Host)));
@@ -113,6 +117,7 @@ internal sealed class ClusterRun
         FirstViolation.Watch(_world, _scenario, () =>
             Survivors[0].Workload.IsOver ? null : HistoryChecker.CheckSoFar(_history).Concat(Reported()));
         _running.Add(Host.WorkAsync());
+        _running.Add(Host.WorkOnRegistersAsync());
         if (_links is not null) _running.AddRange(_links.Link());
         _running.AddRange(_sites.Select(site => site.ChangeRingAsync()));
         if (_scenario.ReleasesHold) _running.AddRange(_sites.Select(site => site.ReleaseHoldAsync()));

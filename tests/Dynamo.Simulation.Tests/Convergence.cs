@@ -93,6 +93,7 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
         }
         foreach (var node in cluster.Members.Except(primaries).Where(node => !SetAt(node, key).IsEmpty))
             yield return $"{key}: {node.Id} still has a copy, and is no owner";
+        if (first.HasProposal()) yield return $"{key}: a round was never finished: {first}";
         if (reaps && first is { IsEmpty: false, IsDeleted: true }) yield return $"{key}: tombstones are left: {first}";
     }
 

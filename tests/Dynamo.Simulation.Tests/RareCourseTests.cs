@@ -36,6 +36,19 @@ public sealed class RareCourseTests
         Assert.True(s.Cluster.Run(s.Client.GetAsync("k", settled), Limit).IsSettled);
     });
 
+    // A primary has lost its disk after the write, and the other copy was a hint, which has just been delivered.
+    [Fact]
+    public void A_drop_deletes_a_write_that_only_one_primary_holds() => Run(s =>
+    {
+        s.Cluster.World.StallsRepair = true;
+        var keys = Keys(12).ToArray();
+        foreach (var (i, key) in keys.Index()) s.Store(s.Nodes[i % 3], key, Value("v", store: 1));
+
+        s.Cluster.Finish(s.Admin.DropBucketAsync(s.Contact, s.Client, "default", Limit));
+
+        Assert.All(keys, key => Assert.False(s.Cluster.Run(s.Client.GetAsync(key, new(R: 3)), Limit).IsFound));
+    });
+
     [Fact]
     public void The_recovery_point_does_not_pass_a_write_that_the_other_site_has_refused() => TwoSites.Run(s =>
     {

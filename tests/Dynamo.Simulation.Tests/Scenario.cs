@@ -40,6 +40,7 @@ public sealed record Scenario
         ["queries"] = new() { Focus = Step.Query, ChangesRing = true, ChangesN = true },
         ["feeds"] = new() { HasAbsentConsumer = true, Reaps = true, Focus = Step.Delete },
         ["indexes"] = new() { HasIndex = true },
+        ["linearizable"] = new() { HasRegisters = true, FocusesOnRegisters = true },
         ["lasting"] = new() { HasLastingFaults = true },
         ["declared-indexes"] = new() { HasIndex = true, IsIndexDeclared = true, Nodes = 4, ChangesRing = true },
         ["full-disks"] = new() { HasLastingFaults = true, Nodes = 4, Lasting = (Dead: 0, Full: 2), Faults = [Fault.SlowDisk] },
@@ -157,6 +158,12 @@ public sealed record Scenario
 
     public bool HasSessions { get; init; }
 
+    /// <summary>The first site has a linearizable bucket, with <see cref="RegisterWorker"/>s.</summary>
+    public bool HasRegisters { get; init; }
+
+    /// <summary>Nearly all requests are theirs, and the seed draws the ring, its changes and the reaping.</summary>
+    public bool FocusesOnRegisters { get; init; }
+
     /// <inheritdoc cref="Tenant"/>
     public bool HasTenant { get; init; }
 
@@ -258,6 +265,15 @@ public sealed record Scenario
         IsPinned ? this
         : IsSwarm ? SwarmDraw.Of(this, random)
         : Sites > 1 ? Links.LinkedSites.Draw(this, random)
+        : FocusesOnRegisters ? this with
+        {
+            Nodes = random.Next(3, 6),
+            Reaps = random.Next(3) == 0,
+            ChangesRing = random.Next(2) == 0,
+            ResendsPuts = random.Next(8) == 0,
+            HasFeed = random.Next(3) == 0,
+            BacksUp = random.Next(4) == 0,
+        }
         : HasAbsentConsumer ? this with { ChangesRing = random.Next(4) == 0, ChangesN = random.Next(4) == 0 }
         : HasIndex ? this with { Reaps = random.Next(2) == 0, ChangesRing = random.Next(3) == 0 }
         : HasLastingFaults && Lasting is null ? this with
@@ -282,8 +298,19 @@ public sealed record Scenario
         : this;
 
     /// <summary>An idle cluster takes most of a run's CPU time, so more workers cost little, unless their steps are large.</summary>
-    public int Workers => IsSwarm ? 4 : Sites > 1 ? 5 : IsIndexDeclared ? 1 : HasJournals ? 2
+    public int Workers => FocusesOnRegisters ? 1 : IsSwarm ? 4 : Sites > 1 ? 5 : IsIndexDeclared ? 1 : HasJournals ? 2
         : HasTenant || HasIndex || Focus is Step.Export or Step.Race or Step.Batch ? 6 : 16;
+
+    public int RegisterWorkers => FocusesOnRegisters ? 6 : HasRegisters ? 3 : 0;
+
+    /// <summary>
+    /// The same run with a linearizable bucket, unless its feature level is too low or a founder is missing.
+    /// </summary>
+    public Scenario WithRegisters() => HoldsLevel || HasLateFounder ? this : this with
+    {
+        HasRegisters = true,
+        LocalBuckets = Sites > 1 ? [.. LocalBuckets, Workload.Registers] : LocalBuckets,
+    };
 
     public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
 

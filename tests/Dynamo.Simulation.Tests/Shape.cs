@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
 using Dynamo.Tests.Checker;
 
@@ -41,7 +42,7 @@ public sealed record Shape(int Nodes, int Spares, int Partitions, BucketOptions 
         {
             Zones = scenario.Zones,
             MaxWeight = scenario.IsSwarm ? random.Next(1, 4) : 1,
-            Buckets = Workload.BucketsOf(Draw).ToImmutableSortedDictionary(),
+            Buckets = Workload.BucketsOf(Draw).ToImmutableSortedDictionary().AddRange(RegistersOf(scenario, random)),
             MayDropToOneCopy = minW == 1 && scenario is { ChangesN: true, IsVolatile: false },
             MaxQuorum = maxQuorum,
         };
@@ -53,6 +54,14 @@ public sealed record Shape(int Nodes, int Spares, int Partitions, BucketOptions 
 
     /// <summary>Quorum numbers that keep the promise: no W below the one that <see cref="MaxLosses"/> counts on.</summary>
     public QuorumRules AnotherQuorum(Random random) => Quorum(random, MaxLosses + 1, Math.Min(Nodes, MaxQuorum), MaxQuorum);
+
+    // The history counts receipts against the stored quorum, so the ring must never have fewer nodes than that.
+    private static IEnumerable<KeyValuePair<string, BucketOptions>> RegistersOf(Scenario scenario, Random random)
+    {
+        if (!scenario.HasRegisters) yield break;
+        var n = scenario.MinNodes == 1 ? 1 : scenario is { Nodes: >= 5, ChangesRing: false } ? random.Next(3, 6) : 3;
+        yield return new(Workload.Registers, LinearizableSwitch.Pinned(WithQuorum(new(n, 1, 1))));
+    }
 
     private static int SparesOf(Scenario scenario) =>
         scenario.ChangesRing ? (scenario is { Sites: > 1, IsSwarm: false } ? 1 : 3)

@@ -89,6 +89,12 @@ internal sealed class SimSite
     public Task WorkAsync() => Task.WhenAll(
         Enumerable.Range(0, Scenario.Workers).Select(i => new Worker(Workload, i, Cluster.Stream($"worker {i}")).RunAsync()));
 
+    public void MakeLinearizable(string bucket) =>
+        Cluster.Finish(Admin.SetLinearizableAsync(Cluster.Nodes[0].Address, bucket, isLinearizable: true, Limit));
+
+    public Task WorkOnRegistersAsync() => Task.WhenAll(Enumerable.Range(0, Scenario.RegisterWorkers)
+        .Select(i => new RegisterWorker(Workload, i, Cluster.Stream($"register worker {i}")).RunAsync()));
+
     /// <summary>Two operators who do not know of each other, so that their plans may conflict.</summary>
     public Task ChangeRingAsync()
     {

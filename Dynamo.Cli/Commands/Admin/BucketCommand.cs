@@ -33,14 +33,24 @@ internal static class BucketCommand
                 Sites = call.Get(sites) is not { } names ? null : names == "all" ? [] : [.. names.Split(',', StringSplitOptions.TrimEntries)],
             };
             confirm.Require(call, cluster.ShortfallAfter(patch), "Join more nodes first");
+            var needsGossip = patch.Sites is not null || patch[BucketOption.Linearizable] is not null;
             var result = patch.IsEmpty ? former : await call.Admin.PatchBucketAsync(
-                contact, patch, patch.Sites is null ? call.Timeout : call.GossipTimeout, cancellation: call.Cancellation);
+                contact, patch, needsGossip ? call.GossipTimeout : call.Timeout, cancellation: call.Cancellation);
             if (!patch.IsEmpty) call.Steps.Done($"{patch}");
             await ShowAsync(call, contact, bucket, result);
-            if (result.Options.Quorum.N != former.Options.Quorum.N && !call.IsJson)
+            if (patch[BucketOption.Linearizable] == 1) await WarnOfFewReplicasAsync(result);
+            else if (result.Options.Quorum.N != former.Options.Quorum.N && !call.IsJson)
                 Console.Out.WriteLine("keys stay readable while their replicas are adjusted: see 'dynamo admin status'");
             return ExitCodes.Done;
         });
+    }
+
+    private static async Task WarnOfFewReplicasAsync(ChangedBucket bucket)
+    {
+        var n = bucket.Options.Quorum.N;
+        if (n >= 3) return;
+        await Console.Error.WriteLineAsync(
+            $"dynamo: with N = {n}, a key is unavailable while any of its nodes is down, and N cannot change");
     }
 
     private static async Task ShowAsync(AdminCall call, NodeAddress contact, string name, ChangedBucket result)

@@ -2,6 +2,7 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Cluster.Tests.Faults;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Patches;
 using Dynamo.Tests.Checker;
 
 namespace Dynamo.Cluster.Tests.Worlds;
@@ -12,7 +13,7 @@ internal sealed class World : IAsyncDisposable
     /// <summary>For the cluster to settle. Requests and commands have their default timeouts.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
-    private const int Workers = 6;
+    private const int Workers = 6, RegisterWorkers = 3;
     private static readonly TimeSpan Timeout = new DynamoClientOptions().Timeout;
     private static readonly TimeSpan UsualLength = TimeSpan.FromSeconds(8);
     private readonly Logbook _logbook = new();
@@ -48,7 +49,10 @@ internal sealed class World : IAsyncDisposable
             Ports = () => [.. _cluster.InService.Select(node => node.HttpPort)],
             Token = draw.HasTls ? Credentials.ClientToken : null,
         };
-        _history = new(Workload.BucketsOf(() => BucketOptions.Default with { Quorum = draw.Quorum }), () => _logbook.Now)
+        var options = BucketOptions.Default with { Quorum = draw.Quorum };
+        var buckets = Workload.BucketsOf(() => options);
+        if (draw.HasRegisters) buckets[Workload.Registers] = LinearizableSwitch.Pinned(options);
+        _history = new(buckets, () => _logbook.Now)
         {
             Nodes = draw.Nodes + (draw.Joins ? 1 : 0),
             Founders = draw.Nodes,
@@ -126,6 +130,8 @@ internal sealed class World : IAsyncDisposable
             var patch = new { r = options.Quorum.R, w = options.Quorum.W, conflicts, ttlMs = options.TtlMs };
             (await _commands.SendAsync(HttpMethod.Patch, $"/admin/buckets/{bucket}", patch)).OrThrow();
         }
+        if (_draw.HasRegisters)
+            (await _commands.RunAsync(["admin", "bucket", Workload.Registers, "--linearizable", "on"])).OrThrow();
         var declaration = new { path = "term", sortPath = "write", sortType = "number" };
         var index = $"/admin/buckets/{IndexUser.Bucket}/indexes/{IndexUser.Name}";
         (await _commands.SendAsync(HttpMethod.Put, index, declaration)).OrThrow();
@@ -143,6 +149,8 @@ internal sealed class World : IAsyncDisposable
         [
             .. Enumerable.Range(0, Workers).Select(i =>
                 _logbook.TryAsync($"worker {i}", new Worker(workload, i, _draw.Chance($"worker {i}")).RunAsync)),
+            .. Enumerable.Range(0, _draw.HasRegisters ? RegisterWorkers : 0).Select(i => _logbook.TryAsync(
+                $"register worker {i}", new RegisterWorker(workload, i, _draw.Chance($"register worker {i}")).RunAsync)),
             _logbook.TryAsync("the settings operator", settings.RunAsync),
             _logbook.TryAsync("the catalog", () => _catalog.ProbeAsync(workload, UsesHttp(0) ? null : _clients[1])),
             _logbook.TryAsync("the index user", indexUser.RunAsync),

@@ -67,6 +67,7 @@ internal sealed class WorldDraw
         Joins = Draw<bool>("join", Nodes < 5 ? [false, false, false, false, true] : [false]);
         Salvages = Draw<bool>("salvage", Engine != "memory" ? [false, false, false, true] : [false]);
         Rebuilds = Draw("rebuild", [false, true]);
+        HasRegisters = Draw<bool>("registers", Release == Release.Current ? [false, true, true] : [false]);
         Faults = hasFaults ? DrawFaults() : [];
         _drawn["faults"] = hasFaults ? string.Join('+', Faults.Select(kind => kind.Name)) : NoFaults;
         if (forced.Keys.FirstOrDefault(name => !_drawn.ContainsKey(name)) is { } unknown)
@@ -119,6 +120,9 @@ internal sealed class WorldDraw
 
     /// <summary>In the end, the last backup is restored into a new cluster.</summary>
     public bool Rebuilds { get; }
+
+    /// <summary>One bucket is linearizable, which needs the current feature level from the start.</summary>
+    public bool HasRegisters { get; }
 
     public IReadOnlyList<FaultKind> Faults { get; }
 

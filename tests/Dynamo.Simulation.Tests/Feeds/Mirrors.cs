@@ -45,6 +45,7 @@ internal static class Mirrors
             Step.Scratch => Workload.Scratch,
             Step.LastWrite => Workload.LastWrite,
             Step.OwnData => Workload.Data,
+            _ when scenario.FocusesOnRegisters => Workload.Registers,
             _ => random.Next(2) == 0 ? Workload.Plain : random.GetItems([.. history.Buckets.Keys], 1)[0],
         };
         var retention = TimeSpan.FromSeconds(scenario.HasAbsentConsumer ? 10 : scenario.Reaps ? 16 : 600);

@@ -11,6 +11,7 @@ public enum Feature
     DeclaredIndex,
     Grants,
     Journal,
+    Linearizable,
     OneFounder,
     Zones,
     LinkedSites,

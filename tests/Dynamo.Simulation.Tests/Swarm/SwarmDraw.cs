@@ -86,5 +86,6 @@ internal static class SwarmDraw
         if (key.Sort is not null) yield return Feature.Items;
         if (key.IsTyped) yield return Feature.DataTypes;
         if (key.Bucket == Workload.Brief) yield return Feature.Ttl;
+        if (key.Bucket == Workload.Registers) yield return Feature.Linearizable;
     }
 }

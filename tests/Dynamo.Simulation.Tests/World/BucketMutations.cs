@@ -1,5 +1,7 @@
 using Akka.Actor;
+using Dynamo.Core.Linearizable;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
 namespace Dynamo.Simulation.Tests.World;
@@ -24,6 +26,10 @@ internal static class BucketMutations
                 return message;
             case (WireMutation.PatchesWriteBack, ClusterDirectory { State: var state } directory):
                 return directory with { State = state with { Header = state.Header with { Level = FeatureLevel.V080 } } };
+            case (WireMutation.PromisesDoNotBind, Votes votes):
+                return new Votes([.. votes.All.Select(vote => vote.Kind == VoteKind.Outbid ? Vote.InFavour : vote)]);
+            case (WireMutation.ProposalsNotAdopted, Votes votes):
+                return new Votes([.. votes.All.Select(vote => vote.Set?.HasProposal() == true ? Vote.InFavour : vote)]);
             case (WireMutation.ProtectionIgnored, AuditNote note): return note with { Buckets = [] };
             default: return message;
         }

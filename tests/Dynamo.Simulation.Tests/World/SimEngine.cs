@@ -53,6 +53,8 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
     {
         public override CausalContext Seen => Inner.Seen;
 
+        internal override bool IsVote => Inner.IsVote;
+
         public override Applied Apply(Record current, MintingStore store)
         {
             var (mutation, broken) = (Inner, Engine._disk.Mutation);

@@ -343,4 +343,13 @@ public enum WireMutation
 
     /// <summary>A backup skips the stores that have nothing but tombstones.</summary>
     BackupsSkipTombstones,
+
+    /// <summary>A replica votes for a proposal although it has promised a higher ballot.</summary>
+    PromisesDoNotBind,
+
+    /// <summary>A coordinator does not learn of the proposals that other replicas have accepted.</summary>
+    ProposalsNotAdopted,
+
+    /// <summary>The option linearizable is never turned on, so its bucket has ordinary conditional puts.</summary>
+    RoundsSkipped,
 }

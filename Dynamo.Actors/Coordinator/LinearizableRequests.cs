@@ -1,0 +1,218 @@
+using Dynamo.Core.Errors;
+using Dynamo.Core.Linearizable;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Versioning;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Coordinator;
+
+/// <summary>
+/// Routes a coordinator's requests for linearizable keys. A get first reads wherever it arrives. Every request that needs a
+/// round goes to the key's first live primary, and there waits for the key's turn.
+/// </summary>
+internal sealed class LinearizableRequests(RequestContext context)
+{
+    // A key is listed while one request has its turn. Waiting requests do not count as in flight.
+    private readonly Dictionary<StorageKey, Queue<(ClientCall Call, RegisterOperation Operation)>> _turns = [];
+    private readonly Queue<StorageKey> _freed = [];
+    private readonly HashSet<RoundRunner> _running = [];
+    private readonly List<RoundRunner> _paused = [];
+    private readonly Dictionary<(int Partition, int N), Electorate> _electorates = [];
+    private ClusterState? _electoratesOf;
+
+    public int WaitingCount { get; private set; }
+
+    public IEnumerable<ClientCall> Waiting => _turns.Values.SelectMany(queue => queue, (_, waiting) => waiting.Call);
+
+    /// <summary><see cref="Resume"/> has work within a few milliseconds.</summary>
+    public bool HasPaused => _paused.Count > 0 || _freed.Count > 0;
+
+    /// <returns>False: the request is an ordinary one.</returns>
+    /// <exception cref="BadContextException">The put's context is invalid.</exception>
+    public bool TryStart(ClientCall call)
+    {
+        var (request, state) = (call.Request, context.View.State);
+        var needsRounds = request is AdoptRequest or GetRequest { IsForwarded: true };
+        if (state.BucketTable.Linearizable.Count == 0 && !needsRounds) return false;
+        var bucket = request.Key.Bucket;
+        var option = state.LinearizabilityOf(bucket);
+        var isOrdinary = option == Linearizability.Off || (option == Linearizability.TurningOn && request is GetRequest);
+        if (isOrdinary && !needsRounds) return false;
+        var isWrite = request is PutRequest or AdoptRequest { Set.IsEmpty: false };
+        if (isOrdinary)
+            Refuse(call, $"node {context.View.Self} does not know the bucket {bucket} as linearizable");
+        else if (isWrite && option != Linearizability.On)
+            Refuse(call, $"bucket {bucket} refuses writes while its option linearizable is being switched");
+        else if (WhyInvalid(request, bucket) is { } invalid)
+            context.Admission.Reject(call, RequestFailed.Of(request.Id, invalid));
+        else
+            Route(call, OperationOf(request, bucket));
+        return true;
+    }
+
+    /// <summary>Continues the paused rounds that are due, and gives each freed key to its next request.</summary>
+    public void Resume()
+    {
+        for (var left = _paused.Count - 1; left >= 0; left--)
+        {
+            var runner = _paused[left];
+            _paused.RemoveAt(left);
+            runner.TimePassed();
+        }
+        while (_freed.TryDequeue(out var key)) PassTurn(key);
+    }
+
+    public void CheckDeadlines()
+    {
+        foreach (var runner in _running.Where(runner => context.Now >= runner.Call.Deadline).ToArray()) runner.TimePassed();
+        foreach (var queue in _turns.Values) RefuseLate(queue);
+    }
+
+    private static Violation? WhyInvalid(ClientRequest request, string bucket)
+    {
+        const int Max = RegisterOperation.MaxValueBytes;
+        if (request.Quorum.N is not null)
+            return new($"bucket {bucket} is linearizable, so a request cannot choose its own n", "n");
+        if (request is PutRequest { Terms.Operation: not null })
+            return new($"bucket {bucket} is linearizable, and data types need siblings: use another bucket", "bucket");
+        return request is PutRequest { Value.Length: > Max and var bytes }
+            ? new($"the value has {bytes} bytes, and the limit in a linearizable bucket is {Max}", "value", $"{Max} bytes",
+                FailureCodes.ValueTooLarge)
+            : null;
+    }
+
+    private RegisterOperation OperationOf(ClientRequest request, string bucket) => request switch
+    {
+        PutRequest put => new RegisterOperation.Change(
+            QuorumPut.WriteOf(context, put, context.OptionsOf(bucket)), put.Terms?.Condition ?? PutCondition.None),
+        AdoptRequest adopt => new RegisterOperation.Adopt(adopt.Set.Committed()),
+        _ => RegisterOperation.Read,
+    };
+
+    private void Route(ClientCall call, RegisterOperation operation)
+    {
+        var request = call.Request;
+        var route = ElectorateOf(request.Key).Route(context.View);
+        if (request is GetRequest { IsForwarded: false }) Run(call, operation, hasTurn: false);
+        else if (request.IsForwarded || (route is [var first, ..] && first == context.View.Self)) AwaitTurn(call, operation);
+        else Forward(call, route);
+    }
+
+    private void AwaitTurn(ClientCall call, RegisterOperation operation)
+    {
+        var limit = context.Settings.Limits.InFlight;
+        var isBusy = _turns.TryGetValue(call.Request.Key, out var queue);
+        if (isBusy && WaitingCount >= limit)
+        {
+            var reason = $"{limit} requests wait for linearizable keys (dynamo.limits.in-flight)";
+            context.Admission.Reject(call, FailureKind.Overloaded, reason);
+            return;
+        }
+        if (call.Request is PutRequest put) context.Admission.RecentWrites.Begun(put.WriteId);
+        if (isBusy)
+        {
+            queue!.Enqueue((call, operation));
+            WaitingCount++;
+            return;
+        }
+        _turns.Add(call.Request.Key, []);
+        Run(call, operation, hasTurn: true);
+    }
+
+    private void PassTurn(StorageKey key)
+    {
+        var queue = _turns[key];
+        RefuseLate(queue);
+        if (!queue.TryDequeue(out var next))
+        {
+            _turns.Remove(key);
+            return;
+        }
+        WaitingCount--;
+        Run(next.Call, next.Operation, hasTurn: true);
+    }
+
+    // A write that began just before its deadline would end in doubt.
+    private void RefuseLate(Queue<(ClientCall Call, RegisterOperation Operation)> queue)
+    {
+        while (queue.TryPeek(out var next) && context.Now - next.Call.ArrivedAt >= next.Call.Deadline - context.Now)
+        {
+            queue.Dequeue();
+            WaitingCount--;
+            ForgetWrite(next.Call);
+            context.Admission.Reject(
+                next.Call, FailureKind.Overloaded, "the request waited for its linearizable key for half of its timeout");
+        }
+    }
+
+    private void Run(ClientCall call, RegisterOperation operation, bool hasTurn)
+    {
+        var key = call.Request.Key;
+        var round = new Round(key, operation, call.Deadline, hasTurn);
+        var runner = new RoundRunner(context, call, round, () => ElectorateOf(key), _paused.Add, OnEnded);
+        _running.Add(runner);
+        context.Admission.BeginDelegation(call);
+        runner.Begin();
+
+        void OnEnded(RoundRunner ended, bool isPassedOn)
+        {
+            _running.Remove(ended);
+            context.Admission.EndDelegation(call);
+            if (hasTurn) _freed.Enqueue(key);
+            if (isPassedOn) PassOn(call, hasTurn);
+        }
+    }
+
+    private void PassOn(ClientCall call, bool hadTurn)
+    {
+        var (electorate, view) = (ElectorateOf(call.Request.Key), context.View);
+        ForgetWrite(call);
+        var route = electorate.Route(view);
+        var others = hadTurn ? route.Remove(view.Self) : route;
+        if (!call.Request.IsForwarded && !others.IsEmpty) Forward(call, others);
+        else if (!view.State.Ring.IsSettled || !electorate.Coordinators.Contains(view.Self)) AwaitCoordinator(call);
+        else Refuse(call, $"node {view.Self} cannot coordinate the key: its store is refilling, full or slow");
+    }
+
+    private void Forward(ClientCall call, IEnumerable<NodeId> nodes)
+    {
+        if (call.Request is PutRequest put) context.Admission.RecentWrites.PassedOn(put.WriteId, put.Id);
+        context.Admission.BeginDelegation(call);
+        context.Asks.Await(call, Relay.StartAsync(context, call, nodes), (reply, failure) =>
+        {
+            context.Admission.EndDelegation(call);
+            if (failure is not null) context.Replies.AddFailure(call, failure);
+            else if (reply is RequestFailed { Kind: FailureKind.WrongNode }) AwaitCoordinator(call);
+            else context.Replies.Add(call, reply!);
+        });
+    }
+
+    // A partition that moves may have no coordinator until the plan has spread. The client's node then routes again.
+    private void AwaitCoordinator(ClientCall call)
+    {
+        const string Reason = "the ring is changing, and no primary can coordinate the linearizable key yet";
+        if (call.Request.IsForwarded) context.Admission.Reject(call, FailureKind.WrongNode, Reason);
+        else if (!context.Admission.TryDeferToNextSweep(call)) Refuse(call, Reason);
+    }
+
+    // The write had no effect here, so a later attempt is judged afresh.
+    private void ForgetWrite(ClientCall call)
+    {
+        if (call.Request is PutRequest put) context.Admission.RecentWrites.NotStored(put.WriteId, put.Id);
+    }
+
+    // The client tries the next node, but does not avoid this one, which serves other buckets.
+    private void Refuse(ClientCall call, string reason) => context.Admission.Reject(call, FailureKind.NotStored, reason);
+
+    private Electorate ElectorateOf(StorageKey key)
+    {
+        var state = context.View.State;
+        if (!ReferenceEquals(state, _electoratesOf)) _electorates.Clear();
+        _electoratesOf = state;
+        var place = (Partition: state.Ring.Serving.PartitionOf(key.Token), N: state.ReplicasOf(key, context.Settings.Bucket));
+        if (!_electorates.TryGetValue(place, out var electorate))
+            _electorates[place] = electorate = new Electorate(state, key, place.N);
+        return electorate;
+    }
+}

@@ -1,0 +1,264 @@
+using Dynamo.Core.Ring;
+using Dynamo.Core.Versioning;
+
+namespace Dynamo.Core.Linearizable;
+
+/// <summary>
+/// One request for a linearizable key at its coordinator: CASPaxos with a commit step, repeated until the deadline
+/// (docs/decisions/linearizable.md). Each event appends its effects to a list that the caller owns and empties.
+/// </summary>
+/// <param name="hasTurn">
+/// No other request of this node proposes for the key until this one has ended. Without the turn, the request only reads.
+/// </param>
+internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpan deadline, bool hasTurn)
+{
+    private const int MaxDoublings = 6;
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(4);
+
+    // Each write that this request has proposed, with the state that it makes.
+    private readonly List<(Dot Dot, VersionSet State)> _proposed = [];
+    private readonly List<NodeId> _inFavour = [];
+    private readonly List<NodeId> _awaited = [];
+
+    // A step keeps the tables with which its round began.
+    private Electorate _electorate = null!;
+    private StepRequest _request = null!;
+    private int _serial;
+    private bool _hasAskedOthers;
+    private bool _isOutbid;
+
+    // The merged records of this step's votes, and the replicas whose records differed from the coordinator's.
+    private VersionSet _seen = VersionSet.Empty;
+    private readonly List<NodeId> _differing = [];
+
+    private long _ballot;
+    private long _lastProposedAt;
+    private long _highestPromise;
+    private Tenure _writer;
+    private bool _hasOwnAbstained;
+    private VersionSet _proposal = VersionSet.Empty;
+    private (VersionSet State, string? Refusal) _result = (VersionSet.Empty, null);
+
+    private int _retries;
+    private TimeSpan? _resumeAt;
+
+    public bool IsOver { get; private set; }
+
+    /// <summary>The request waits for <see cref="TimePassed"/>.</summary>
+    public bool IsPaused => _resumeAt is not null;
+
+    private RoundStep Step => _request.Step;
+
+    public void Begin(RoundMoment at, List<RoundEffect> effects) => BeginRead(at, effects);
+
+    /// <summary>Call now and then, and every few milliseconds while <see cref="IsPaused"/>.</summary>
+    public void TimePassed(RoundMoment at, List<RoundEffect> effects)
+    {
+        if (IsOver) return;
+        if (at.Now >= deadline) Fail(effects);
+        else if (at.Now >= _resumeAt) Resume(at, effects);
+    }
+
+    /// <param name="serial">That of the <see cref="RoundEffect.Ask"/>.</param>
+    public void Voted(int serial, NodeId node, Vote vote, RoundMoment at, List<RoundEffect> effects)
+    {
+        if (IsOver || serial != _serial || !_awaited.Contains(node)) return;
+        // A paused coordinator must not go on with a round whose records may have been reaped.
+        if (at.Now >= deadline)
+        {
+            Fail(effects);
+            return;
+        }
+        if (vote.Kind == VoteKind.Withheld)
+        {
+            var read = _request with { Step = RoundStep.Read, Set = VersionSet.Empty, IsOwn = node == at.View.Self };
+            effects.Add(new RoundEffect.Ask(node, read, _serial));
+            return;
+        }
+        Count(node, vote, isOwn: node == at.View.Self);
+        if (_electorate.IsQuorum(_inFavour.Contains)) Decide(at, effects);
+        else if (!_hasAskedOthers && (vote.Kind == VoteKind.Counts || Step == RoundStep.Read)) AskOthers(at, effects);
+        else if (!MayStillPass(at)) Retry(at, effects);
+    }
+
+    private void Count(NodeId node, Vote vote, bool isOwn)
+    {
+        _awaited.Remove(node);
+        _isOutbid |= vote.Kind == VoteKind.Outbid;
+        _highestPromise = Math.Max(_highestPromise, vote.Set?.Promised() ?? vote.Promised);
+        if (isOwn) _hasOwnAbstained = vote.Kind == VoteKind.Abstains;
+        if (vote.Kind != VoteKind.Counts) return;
+        _inFavour.Add(node);
+        if (vote.Writer != default) _writer = vote.Writer;
+        if (vote.Set is not { } record) return;
+        _seen = _seen.Merge(record);
+        if (isOwn) _request = _request with { KnownDigest = VersionCodec.Digest(key, record) };
+        else _differing.Add(node);
+    }
+
+    // After a higher ballot, a new round is quicker than waiting for a replica that is down.
+    private bool MayStillPass(RoundMoment at) => _electorate.IsQuorum(node =>
+        _inFavour.Contains(node) || (_awaited.Contains(node) && (!_isOutbid || at.View.IsHealthy(node))));
+
+    private void Decide(RoundMoment at, List<RoundEffect> effects)
+    {
+        switch (Step)
+        {
+            case RoundStep.Read when _proposed.Count > 0: DecideDoubt(at, effects); break;
+            case RoundStep.Read: DecideRead(at, effects); break;
+            case RoundStep.Promise: Propose(at, effects); break;
+            case RoundStep.Accept: Send(RoundStep.Commit, Ballots.Commit(_ballot, _proposal), at, effects); break;
+            default: End(new RoundEffect.Decided(_result.State, _result.Refusal, [.. _inFavour]), effects); break;
+        }
+    }
+
+    private void DecideRead(RoundMoment at, List<RoundEffect> effects)
+    {
+        var state = _seen.Committed();
+        var refusal = operation.WhyNot(state);
+        // Even a bare promise may belong to a round whose proposal has reached only a replica that was not read.
+        var needsRound = _seen.IsOpen() || state.HasExpired(at.ClusterMs) || (refusal is null && operation.Changes(state));
+        if (needsRound)
+        {
+            BeginRound(at, effects);
+            return;
+        }
+        if (_differing.Count > 0) effects.AddRange(_inFavour.Select(node => new RoundEffect.Repair(node, _seen)));
+        // A write is acknowledged only once a majority has its commit, also if an earlier attempt has made it.
+        if (refusal is null && operation != RegisterOperation.Read && _differing.Count > 0)
+            CommitSeen(state, at, effects);
+        else End(new RoundEffect.Decided(state, refusal, [.. _inFavour]), effects);
+    }
+
+    // The write was proposed, and this node could not run a further round. A later commit shows whether the write was chosen.
+    private void DecideDoubt(RoundMoment at, List<RoundEffect> effects)
+    {
+        if (_seen.IsOpen() || _seen.Accepted() < _lastProposedAt)
+        {
+            effects.Add(new RoundEffect.AskToClose());
+            Retry(at, effects);
+        }
+        else if (OwnWriteIn(_seen) is { } written) CommitSeen(written, at, effects);
+        else End(new RoundEffect.PassOn(), effects);
+    }
+
+    private void CommitSeen(VersionSet result, RoundMoment at, List<RoundEffect> effects)
+    {
+        _result = (result, null);
+        Send(RoundStep.Commit, _seen, at, effects);
+    }
+
+    private void BeginRound(RoundMoment at, List<RoundEffect> effects)
+    {
+        if (hasTurn && !_hasOwnAbstained && at.Electorate.Coordinators.Contains(at.View.Self))
+        {
+            _electorate = at.Electorate;
+            _ballot = Math.Max(Ballots.At(at.ClusterMs), Math.Max(_ballot, _highestPromise) + 1);
+            Send(RoundStep.Promise, Ballots.Promise(_ballot), at, effects);
+        }
+        else if (_proposed.Count > 0) BeginRead(at, effects);
+        else End(new RoundEffect.PassOn(), effects);
+    }
+
+    private void BeginRead(RoundMoment at, List<RoundEffect> effects)
+    {
+        _electorate = at.Electorate;
+        Send(RoundStep.Read, VersionSet.Empty, at, effects);
+    }
+
+    // The state is proposed even if nothing changes: only its commit rules out the proposals of lower ballots.
+    private void Propose(RoundMoment at, List<RoundEffect> effects)
+    {
+        // A record that was read after its promise may belong to a later round.
+        if (_highestPromise > _ballot)
+        {
+            Retry(at, effects);
+            return;
+        }
+        _proposal = RegisterOperation.Expire(_seen.Latest(), _ballot, at.ClusterMs);
+        var written = OwnWriteIn(_proposal);
+        var refusal = written is null ? operation.WhyNot(_proposal) : null;
+        if (written is null && refusal is null && operation.Changes(_proposal))
+        {
+            var dot = RegisterOperation.DotOf(_proposal, _writer, _ballot);
+            _proposal = operation.Apply(_proposal, dot);
+            if (operation is RegisterOperation.Change) _proposed.Add((dot, _proposal));
+            _lastProposedAt = _ballot;
+        }
+        _result = (written ?? _proposal, refusal);
+        Send(RoundStep.Accept, Ballots.Proposal(_ballot, _proposal), at, effects);
+    }
+
+    /// <returns>The state that this request's write has made; null: the set does not descend from that write.</returns>
+    private VersionSet? OwnWriteIn(VersionSet set) => _proposed.FindLast(write => set.Clock.Covers(write.Dot)).State;
+
+    private void Send(RoundStep step, VersionSet set, RoundMoment at, List<RoundEffect> effects)
+    {
+        _request = new StepRequest(key, step, set, _electorate.Basis, operation.StoresValue, KnownDigest: 0);
+        _serial++;
+        _inFavour.Clear();
+        _awaited.Clear();
+        _differing.Clear();
+        _seen = VersionSet.Empty;
+        _isOutbid = false;
+        _hasAskedOthers = false;
+        var isVoter = _electorate.Voters.Contains(at.View.Self);
+        if (isVoter) Ask(at.View.Self, _request with { IsOwn = true }, effects);
+        // A replica that loses its disk must find the ballot again in the coordinator's store. A commit is a fact already.
+        if (!isVoter || step == RoundStep.Commit) AskOthers(at, effects);
+    }
+
+    private void AskOthers(RoundMoment at, List<RoundEffect> effects)
+    {
+        _hasAskedOthers = true;
+        var view = at.View;
+        var needsAll = !_electorate.IsQuorum(node => view.IsHealthy(node) && !(node == view.Self && _hasOwnAbstained));
+        foreach (var node in _electorate.Voters)
+            if (node != view.Self && (needsAll || view.IsHealthy(node))) Ask(node, _request, effects);
+        if (!MayStillPass(at)) Retry(at, effects);
+    }
+
+    private void Ask(NodeId node, StepRequest request, List<RoundEffect> effects)
+    {
+        _awaited.Add(node);
+        effects.Add(new RoundEffect.Ask(node, request, _serial));
+    }
+
+    private void Retry(RoundMoment at, List<RoundEffect> effects)
+    {
+        _serial++;
+        var isHopeless = !at.Electorate.IsQuorum(node => at.View.IsHealthy(node) || _inFavour.Contains(node));
+        if (isHopeless && _hasAskedOthers && !_isOutbid) Fail(effects);
+        else if (_hasOwnAbstained && Step == RoundStep.Promise) BeginRound(at, effects);
+        else _resumeAt = at.Now + (FirstPause * at.Jitter * (1 << Math.Min(_retries++, MaxDoublings)));
+    }
+
+    private void Resume(RoundMoment at, List<RoundEffect> effects)
+    {
+        _resumeAt = null;
+        if (Step == RoundStep.Commit)
+        {
+            _electorate = at.Electorate;
+            Send(RoundStep.Commit, _request.Set, at, effects);
+        }
+        else if (Step == RoundStep.Read && _proposed.Count == 0) BeginRead(at, effects);
+        else BeginRound(at, effects);
+    }
+
+    private void Fail(List<RoundEffect> effects)
+    {
+        var (needed, had) = _electorate.Shortfall(_inFavour.Contains) ?? (_electorate.Majority, _inFavour.Count);
+        var reason = _isOutbid || had >= needed
+            ? "the key is linearizable, and other requests for it kept this one from finishing in time"
+            : $"the key is linearizable, and only {had} of the {needed} primaries needed have voted";
+        var isChosen = Step == RoundStep.Commit && operation is RegisterOperation.Change && _result.Refusal is null;
+        End(new RoundEffect.Failed(reason, needed, had, MayBeWritten: _proposed.Count > 0 || isChosen), effects);
+    }
+
+    private void End(RoundEffect last, List<RoundEffect> effects)
+    {
+        IsOver = true;
+        _resumeAt = null;
+        effects.Add(last);
+    }
+}

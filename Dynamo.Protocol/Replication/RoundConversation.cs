@@ -1,0 +1,92 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Linearizable;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Protocol;
+
+/// <summary>
+/// Steps of rounds for one replica: only reads, or no reads. Answered by <see cref="Votes"/>, in the same order. Needs
+/// feature level 0.11.0.
+/// </summary>
+internal sealed record StepBatch(ImmutableArray<StepRequest> Steps) : StoreRequest;
+
+internal sealed record Votes(ImmutableArray<Vote> All) : IWireMessage
+{
+    public static Votes Abstaining(StepBatch batch) => new(ImmutableArray.CreateRange(batch.Steps, _ => Vote.Abstention));
+}
+
+/// <summary>
+/// Asks a coordinator for <see cref="RegisterOperation.Adopt"/>. Answered by a <see cref="GetReply"/> without values, or by
+/// a failed condition. Needs feature level 0.11.0. Between processes it is a message of its own, which the role of a client
+/// may not send: its set is not sealed.
+/// </summary>
+internal sealed record AdoptRequest(long Id, StorageKey Key, VersionSet Set, int TimeoutMs, bool IsForwarded = false)
+    : ClientRequest(Id, Key, QuorumOverrides.None, TimeoutMs, IsForwarded), IWireMessage
+{
+    public override string Operation => "adopt";
+}
+
+internal static class RoundCodec
+{
+    public static void Write(ByteWriter to, StepBatch batch) => to.List(batch.Steps, step =>
+    {
+        to.PlacedKey(step.Key);
+        to.Byte((byte)step.Step);
+        VersionCodec.Write(to, step.Set);
+        to.Count(step.Basis.Epoch);
+        to.Fixed64(step.Basis.PlanId);
+        to.Count(step.Basis.N);
+        to.Bool(step.StoresValue);
+        to.Fixed64(step.KnownDigest);
+    });
+
+    public static StepBatch ReadSteps(ref ByteReader from)
+    {
+        var steps = from.List(32, ReadStep);
+        return steps.Any(step => step.Step == RoundStep.Read) && steps.Any(step => step.Step != RoundStep.Read)
+            ? throw new MalformedBytesException("a batch of steps mixes reads and writes")
+            : new StepBatch(steps);
+    }
+
+    public static void Write(ByteWriter to, Votes votes) => to.List(votes.All, vote =>
+    {
+        to.Byte((byte)vote.Kind);
+        to.Nullable(vote.Set, VersionCodec.Write);
+        to.Count(vote.Promised);
+    });
+
+    public static Votes ReadVotes(ref ByteReader from) => new(from.List(3, ReadVote));
+
+    public static void Write(ByteWriter to, AdoptRequest request)
+    {
+        to.Count(request.Id);
+        to.Key(request.Key);
+        VersionCodec.Write(to, request.Set);
+        to.Count(request.TimeoutMs);
+        to.Bool(request.IsForwarded);
+    }
+
+    public static AdoptRequest ReadAdopt(ref ByteReader from) =>
+        new(from.Count(), from.Key(), VersionCodec.ReadVersionSet(ref from), from.Int(), from.Bool());
+
+    private static StepRequest ReadStep(ref ByteReader from)
+    {
+        var key = from.PlacedKey();
+        var step = (RoundStep)from.Byte();
+        if (step > RoundStep.Commit) throw new MalformedBytesException($"unknown step {(byte)step}");
+        var set = VersionCodec.ReadVersionSet(ref from);
+        var basis = new RoundBasis(from.Count(), from.Fixed64(), from.Int());
+        if (basis.N is < 1 or > QuorumRules.MaxN) throw new MalformedBytesException($"a round with N = {basis.N}");
+        return new StepRequest(key, step, set, basis, from.Bool(), from.Fixed64());
+    }
+
+    private static Vote ReadVote(ref ByteReader from)
+    {
+        var kind = (VoteKind)from.Byte();
+        if (kind > VoteKind.Withheld) throw new MalformedBytesException($"unknown vote {(byte)kind}");
+        return new Vote(kind, from.Nullable(VersionCodec.ReadVersionSet), from.Count());
+    }
+}
