@@ -7,6 +7,7 @@ using Dynamo.Bench.Disk;
 using Dynamo.Bench.Feed;
 using Dynamo.Bench.Large;
 using Dynamo.Bench.Ranges;
+using Dynamo.Bench.Registers;
 using Dynamo.Bench.Soak;
 using Dynamo.Bench.Tail;
 using Dynamo.Remoting;
@@ -18,7 +19,7 @@ var root = new RootCommand("Measures the product beside bare RocksDB, etcd, and 
 {
     LargeCommand.Create(), CompareCommand.Create(), TailCommand.Create(), TailCommand.CreateChildCommand(),
     DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(), SoakCommand.Create(), AccessCommand.Create(),
-    CodecCommand.Create(),
+    CodecCommand.Create(), RegistersCommand.Create(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 

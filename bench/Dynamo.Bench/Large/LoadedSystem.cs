@@ -72,6 +72,8 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
 
     public DynamoClient Dynamo => _dynamo!;
 
+    public EtcdClient EtcdClient => _etcd!;
+
     public int InFlight { get; set; } = 64;
 
     /// <summary>The number of retries for each type of error, with the type's first message.</summary>

@@ -1,0 +1,40 @@
+using System.CommandLine;
+using Dynamo.Bench.Compare;
+using Dynamo.Bench.Large;
+using Dynamo.Bench.Rivals;
+
+namespace Dynamo.Bench.Registers;
+
+/// <summary>`linearizable`: a linearizable bucket on three durable nodes, beside etcd's transactions.</summary>
+internal static class RegistersCommand
+{
+    public const string Bucket = "registers";
+
+    public static Command Create()
+    {
+        var rounds = CompareCommand.Number("--rounds", "Turns in each phase.", 5, 1, 100);
+        var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
+        var keys = CompareCommand.Number("--keys", "Keys in each system.", 200_000, 1000, 1_000_000_000);
+        var build = CompareCommand.OneBuild();
+        var command = new Command("linearizable", "Measures a linearizable bucket beside etcd, which must be on the PATH.")
+        {
+            rounds, keys, memory, build,
+        };
+        command.SetAction((parsed, cancellation) => RunAsync(
+            Build.Parse(parsed.GetValue(build)!) with { MemoryMiB = parsed.GetValue(memory) },
+            new DataSet(parsed.GetValue(keys), ValueBytes: 100), parsed.GetValue(rounds), cancellation));
+        return command;
+    }
+
+    private static async Task RunAsync(Build build, DataSet data, int rounds, CancellationToken cancellation)
+    {
+        await using var dynamo = await LoadedSystem.StartAsync("dynamo-durable", build, data, cancellation);
+        await using var cluster = new ClusterControl(dynamo, cancellation);
+        await cluster.AdminAsync("bucket", Bucket, "--linearizable", "on");
+        await using (var etcd = await LoadedSystem.StartAsync(Etcd.Name, build, data, cancellation))
+            await new RegisterRates(dynamo, etcd, rounds, cancellation).RunAsync();
+        var stress = new RegisterStress(dynamo, cancellation);
+        await stress.IncrementAsync();
+        await stress.LoseNodesAsync();
+    }
+}
