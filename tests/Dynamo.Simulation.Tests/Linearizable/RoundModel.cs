@@ -94,11 +94,17 @@ internal sealed class RoundModel(ModelRing ring, RoundRule without, Random? rand
             "delete" => Verb.DeleteIfUnchanged,
             _ => Verb.PutIfUnchanged,
         };
-        var record = new Operation(
-            verb, Key) { Number = number, Start = Tick(), Saw = read?.Record.Shown ?? [], Ttl = kind == "lease" ? 1 : null };
+        var record = new Operation(verb, Key)
+        {
+            Number = number,
+            Start = Tick(),
+            Saw = read?.Record.Shown ?? [],
+            Ttl = kind == "lease" ? 1 : null,
+        };
         var context = read?.State!.Clock ?? CausalContext.Empty;
-        var operation = kind == "restore"
-            && verb == Verb.PutIfUnchanged ? RestoreOf(record, context, node) : ChangeOf(record, context, node);
+        var operation = kind == "restore" && verb == Verb.PutIfUnchanged
+            ? RestoreOf(record, context, node)
+            : ChangeOf(record, context, node);
         _requests.Add(new ModelRequest(this, node, record, operation, clockLeadMs: random?.Next(3) ?? 0));
         _requests[^1].Begin();
     }

@@ -13,9 +13,26 @@ public sealed class RoundModelTests
 
     private static readonly Dictionary<string, double> Rates = new()
     {
-        ["deliver"] = 20, ["resume"] = 5, ["time-out"] = 0.05, ["give-up"] = 0.005, ["repair"] = 0.03, ["stray"] = 0.05,
-        ["lose-disk"] = 0.1, ["hear"] = 2, ["hear-all"] = 2, ["hand-off"] = 0.1, ["grace-passes"] = 50, ["reap"] = 2, ["expire"] = 0.2,
-        ["get"] = 1, ["claim"] = 0.5, ["lease"] = 0.2, ["swap"] = 0.5, ["delete"] = 0.5, ["put"] = 0.2, ["restore"] = 0.1,
+        ["deliver"] = 20,
+        ["resume"] = 5,
+        ["time-out"] = 0.05,
+        ["give-up"] = 0.005,
+        ["repair"] = 0.03,
+        ["stray"] = 0.05,
+        ["lose-disk"] = 0.1,
+        ["hear"] = 2,
+        ["hear-all"] = 2,
+        ["hand-off"] = 0.1,
+        ["grace-passes"] = 50,
+        ["reap"] = 2,
+        ["expire"] = 0.2,
+        ["get"] = 1,
+        ["claim"] = 0.5,
+        ["lease"] = 0.2,
+        ["swap"] = 0.5,
+        ["delete"] = 0.5,
+        ["put"] = 0.2,
+        ["restore"] = 0.1,
     };
 
     public static TheoryData<string> Titles => [.. Cases.Keys];
