@@ -34,13 +34,15 @@ public sealed partial class TutorialTests : IDisposable
         Assert.Equal(Expected(shown[0]), await PasteAsync("dotnet run --no-build"));
         Cli.Kill(_dynamo.Processes()[0]);
         Assert.Equal(Expected(shown[1]), await PasteAsync("dotnet run --no-build"));
+        await PasteAsync("clone/artifacts/tools/dynamo up --detach");
 
         foreach (var sequel in await Task.WhenAll(
             PageAsync("learn/data-modelling.md"), PageAsync("use/function-indexes.md")))
         {
             await File.WriteAllTextAsync(Path.Combine(_dynamo.Folder, "Program.cs"), string.Concat(Blocks(sequel, "csharp")));
             await PasteAsync($"""
-                clone/artifacts/tools/{Blocks(sequel, "sh").Single().TrimEnd()} --timeout 30s
+                export PATH="$PWD/clone/artifacts/tools:$PATH"
+                {Blocks(sequel, "sh").Single().Replace("\n", " --timeout 30s\n", StringComparison.Ordinal)}
                 dotnet build --no-restore -v q -warnaserror
                 """);
             Assert.Equal(string.Concat(Blocks(sequel, "text")), await PasteAsync("dotnet run --no-build"));
