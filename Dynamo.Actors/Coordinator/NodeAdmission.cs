@@ -16,9 +16,10 @@ internal sealed class NodeAdmission
 
     private readonly Lock _gate = new();
     private readonly Capacity _capacity;
-    private readonly FairShares<ulong> _shares = new();
     private readonly LargePuts _largePuts;
-    private int _inFlight;
+
+    // The limit applies to each pool. Otherwise an index, which writes hundreds of entries at once, would displace clients.
+    private readonly Pool _requests = new(), _upkeep = new();
 
     public NodeAdmission(DynamoSettings settings)
     {
@@ -26,8 +27,6 @@ internal sealed class NodeAdmission
         _capacity = new Capacity(Math.Min(MinInFlight, max), max, max, settings.Request.ReplicaTimeout);
         _largePuts = new LargePuts(NodeSizing.Of(settings).LargePutBytes);
     }
-
-    public int InFlight => Volatile.Read(ref _inFlight);
 
     public int Limit
     {
@@ -37,9 +36,16 @@ internal sealed class NodeAdmission
         }
     }
 
-    public bool Admits(ulong party)
+    /// <summary>The requests that count against the same limit as those of the party.</summary>
+    public int InFlightBeside(Party party)
     {
-        lock (_gate) return _shares.Admits(party, _inFlight, _capacity.Limit);
+        lock (_gate) return PoolOf(party).InFlight;
+    }
+
+    public bool Admits(Party party)
+    {
+        var pool = PoolOf(party);
+        lock (_gate) return pool.Shares.Admits(party.Bucket, pool.InFlight, _capacity.Limit);
     }
 
     public bool MayBeginLarge(ClientCall call, TimeSpan now)
@@ -54,10 +60,19 @@ internal sealed class NodeAdmission
         lock (_gate) _capacity.Tick(now);
     }
 
+    private Pool PoolOf(Party party) => party.IsUpkeep ? _upkeep : _requests;
+
+    private sealed class Pool
+    {
+        public FairShares<ulong> Shares { get; } = new();
+
+        public int InFlight { get; set; }
+    }
+
     /// <summary>The requests of one coordinator. A coordinator that fails loses its requests, and must return their slots.</summary>
     internal sealed class Slots(NodeAdmission node)
     {
-        private readonly Dictionary<ulong, int> _byParty = [];
+        private readonly Dictionary<Party, int> _byParty = [];
         private int _running;
         private int _largePuts;
 
@@ -119,20 +134,22 @@ internal sealed class NodeAdmission
             node._largePuts.Ended(now);
         }
 
-        private void Add(ulong party)
+        private void Add(Party party)
         {
             CollectionsMarshal.GetValueRefOrAddDefault(_byParty, party, out _)++;
             Count++;
-            node._shares.Began(party);
-            node._inFlight++;
+            var pool = node.PoolOf(party);
+            pool.Shares.Began(party.Bucket);
+            pool.InFlight++;
         }
 
-        private void Remove(ulong party)
+        private void Remove(Party party)
         {
             if (--CollectionsMarshal.GetValueRefOrAddDefault(_byParty, party, out _) == 0) _byParty.Remove(party);
             Count--;
-            node._shares.Ended(party);
-            node._inFlight--;
+            var pool = node.PoolOf(party);
+            pool.Shares.Ended(party.Bucket);
+            pool.InFlight--;
         }
     }
 }

@@ -12,9 +12,8 @@ using Dynamo.Remoting;
 namespace Dynamo.Actors.Coordinator;
 
 /// <summary>A request and its sender. Times are on the monotonic clock.</summary>
-/// <param name="Party">See <see cref="Parties"/>.</param>
 internal sealed record ClientCall(
-    ClientRequest Request, IActorRef Client, TimeSpan ArrivedAt, TimeSpan Deadline, ulong Party);
+    ClientRequest Request, IActorRef Client, TimeSpan ArrivedAt, TimeSpan Deadline, Party Party);
 
 /// <summary>Rejects invalid and excess requests, drops duplicate writes, and throttles large puts.</summary>
 internal sealed class RequestAdmission
@@ -84,7 +83,7 @@ internal sealed class RequestAdmission
         var call = new ClientCall(request, client, now, deadline, _parties.Of(request));
         if (request is PutRequest put) _context.Memory.Count(call, put);
         if (RefusalOf(request) is { } refusal) Reject(call, refusal);
-        else if (!_node.Admits(call.Party)) Reject(call, FailureKind.Overloaded, DescribeOverload());
+        else if (!_node.Admits(call.Party)) Reject(call, FailureKind.Overloaded, DescribeOverload(call.Party));
         else if (request is GetRequest or QueryRequest && _context.Memory.MustWait(call)) WaitForMemory(call);
         // A relayed put has already waited at the first node.
         else if (request is PutRequest { IsLarge: true, IsForwarded: false }) QueueLarge(call);
@@ -228,10 +227,10 @@ internal sealed class RequestAdmission
     private bool SetsExpiry(ClientRequest request) => request is PutRequest { Terms: { Operation: not null } terms }
         && (terms.TtlMs ?? _context.OptionsOf(request.Key.Bucket).TtlMs) != 0;
 
-    private string DescribeOverload()
+    private string DescribeOverload(Party party)
     {
         var limit = _node.Limit;
-        return $"node {_context.View.Self} has {_node.InFlight} requests in flight: {limit} is the limit"
+        return $"node {_context.View.Self} has {_node.InFlightBeside(party)} requests in flight: {limit} is the limit"
             + (limit < _maxInFlight ? ", lowered because of high latency" : "") + " (dynamo.limits.in-flight)";
     }
 }

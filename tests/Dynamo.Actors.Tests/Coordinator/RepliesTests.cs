@@ -23,7 +23,7 @@ public sealed class RepliesTests : Akka.TestKit.Xunit2.TestKit
         using var memory = new ClientMemory(Remoting.InFlightBudget.Of(Sys), new ClientAccounts(), Count);
         var replies = new Replies(settings, memory);
         var get = new GetRequest(1, StorageKey.Of("k"), new(), 0);
-        for (var id = 0; id < Count; id++) replies.Add(new ClientCall(get, TestActor, default, default, 0), Reply(kind, id));
+        for (var id = 0; id < Count; id++) replies.Add(new ClientCall(get, TestActor, default, default, default), Reply(kind, id));
         replies.Flush(1, TestActor);
         for (var came = 0; came < Count;)
         {

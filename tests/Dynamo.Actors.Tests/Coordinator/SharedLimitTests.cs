@@ -2,6 +2,8 @@ using System.Text;
 using Akka.Actor;
 using Dynamo.Actors.Coordinator;
 using Dynamo.Actors.Membership;
+using Dynamo.Core.Indexes;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 using Dynamo.Tests.Support;
@@ -47,7 +49,23 @@ public sealed class SharedLimitTests(Peers peers) : CoordinatorTest(peers)
         Coordinator.Tell(new ViewChanged(View, StateHash: 77));
 
         Fill();
-        Assert.Equal(8, Node.Admission.InFlight);
+        Assert.Equal(8, Node.Admission.InFlightBeside(default));
+    }
+
+    [Fact]
+    public void The_upkeep_of_an_index_has_its_own_limit_and_takes_no_slot_from_the_indexed_bucket()
+    {
+        Start(nodes: 1, "dynamo.limits.in-flight = 8");
+        var withSortKeys = View with { State = View.State.With(new ClusterHeader(FeatureLevel.V070)) };
+        Coordinator.Tell(new ViewChanged(withSortKeys, StateHash: 77));
+        var entries = IndexBucket.Of(Settings.Cluster.Name);
+        var term = Encoding.UTF8.GetBytes($"{StorageKey.DefaultBucket} city 1 term");
+
+        Ask([.. Enumerable.Range(0, 9).Select(i => Get(StorageKey.Of(entries, term, [(byte)i]), new(R: 1)))]);
+
+        Assert.StartsWith("node n1 has 8 requests in flight: 8 is the limit", ExpectFailure(FailureKind.Overloaded).Reason);
+        Assert.Equal(8, Replica.ExpectMsg<ReadBatch>(Given.Long).Items.Length);
+        Fill();
     }
 
     [Theory]
@@ -56,7 +74,8 @@ public sealed class SharedLimitTests(Peers peers) : CoordinatorTest(peers)
     public void An_index_entry_counts_for_the_indexed_bucket(string bucket)
     {
         var parties = new Parties("site");
-        ulong PartyOf(string name, string key) => parties.Of(Get(StorageKey.Of(name, Encoding.UTF8.GetBytes(key), "sort"u8)));
+        ulong PartyOf(string name, string key) =>
+            parties.Of(Get(StorageKey.Of(name, Encoding.UTF8.GetBytes(key), "sort"u8))).Bucket;
 
         var entry = PartyOf("indexes.site", $"{bucket} city 1 term");
 
@@ -69,7 +88,7 @@ public sealed class SharedLimitTests(Peers peers) : CoordinatorTest(peers)
     public void The_gets_of_a_client_wait_within_one_limit_at_all_coordinators()
     {
         var (budget, accounts) = (Remoting.InFlightBudget.Of(Sys), new ClientAccounts());
-        var get = new ClientCall(Get(StorageKey.Of("k")), Client, default, default, Party: 0);
+        var get = new ClientCall(Get(StorageKey.Of("k")), Client, default, default, Party: default);
         using var second = new ClientMemory(budget, accounts, maxWaiting: 1);
         using (var first = new ClientMemory(budget, accounts, maxWaiting: 1))
         {
