@@ -35,6 +35,18 @@ public sealed class StorageReplicaTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    public void A_failed_store_does_not_prove_a_bucket_empty_but_serves_a_drop()
+    {
+        _engine.Fail(new StoreException("the disk is gone"));
+
+        _replica.Tell(new HeldKeysRequest("names", After: null, SkipsLive: false), TestActor);
+        Assert.Equal("the store of node n1 has failed: the disk is gone", ExpectMsg<AdminRefused>(Given.Long).Reason);
+
+        _replica.Tell(new HeldKeysRequest("names", After: null, SkipsLive: true), TestActor);
+        Assert.Empty(ExpectMsg<HeldKeys>(Given.Long).Keys);
+    }
+
+    [Fact]
     public void On_a_slow_disk_reads_are_preloaded_and_do_not_wait_for_each_other()
     {
         Write(A, Apple);
