@@ -51,7 +51,7 @@ public static class DiskRoomRules
         foreach (var sibling in after.Siblings)
         {
             if (!sibling.IsTombstone && !before.Has(sibling.Dot))
-                return room == DiskRoom.Full && mutation is MergeIn { Key.HintFor: null };
+                return room == DiskRoom.Full && mutation.IsReplication;
         }
         return room < DiskRoom.Exhausted || before.IsDeleted || before.ValueBytes - after.ValueBytes >= TombstoneBytes;
     }

@@ -106,6 +106,9 @@ public abstract record Mutation(RecordKey Key)
     /// </summary>
     internal virtual bool IsVote => false;
 
+    /// <summary>The mutation copies writes that another replica has stored into this node's own record.</summary>
+    internal virtual bool IsReplication => false;
+
     /// <returns>The record is removed if <see cref="Applied.Versions"/> is empty.</returns>
     public abstract Applied Apply(Record current, MintingStore store);
 }
@@ -142,6 +145,8 @@ public sealed record MergeIn(RecordKey Key, VersionSet Set, ConflictMode Conflic
     public override long Bytes => base.Bytes + Set.ValueBytes;
 
     public override CausalContext Seen => Set.Clock;
+
+    internal override bool IsReplication => Key.HintFor is null;
 
     public override Applied Apply(Record current, MintingStore store)
     {

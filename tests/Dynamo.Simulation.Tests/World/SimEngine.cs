@@ -55,6 +55,8 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
 
         internal override bool IsVote => Inner.IsVote;
 
+        internal override bool IsReplication => Inner.IsReplication;
+
         public override Applied Apply(Record current, MintingStore store)
         {
             var (mutation, broken) = (Inner, Engine._disk.Mutation);
