@@ -42,8 +42,8 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
 
     /// <inheritdoc cref="TypedCalls.UpdateAsync"/>
     public Task UpdateAsync(Key key, QuorumRules quorum, Workload workload) =>
-        new TypedCalls(client, SettingsOf(quorum))
-            .UpdateAsync(key, keepsTtl: ++_updates % 2 == 0, workload.History, step => workload.Begin(step, quorum));
+        new TypedCalls(client, SettingsOf(quorum)).UpdateAsync(
+            key, keepsTtl: ++_updates % 2 == 0, mayDecline: _updates % 3 == 0, workload.History, step => workload.Begin(step, quorum));
 
     private RequestSettings SettingsOf(QuorumRules quorum) =>
         new(R: quorum.R, W: quorum.W, PR: quorum.PR, PW: quorum.PW, Timeout: timeout);

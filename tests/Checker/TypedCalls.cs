@@ -32,18 +32,29 @@ internal sealed class TypedCalls(DynamoClient client, RequestSettings settings)
         }));
 
     /// <summary>Records each try of an update as a get and a conditional put.</summary>
+    /// <param name="mayDecline">Uses the form with a condition, which declines a third of its tries.</param>
     /// <param name="begin">Adds an operation to the history.</param>
-    public async Task UpdateAsync(Key key, bool keepsTtl, History history, Func<Operation, Operation> begin)
+    public async Task UpdateAsync(Key key, bool keepsTtl, bool mayDecline, History history, Func<Operation, Operation> begin)
     {
         var (bucket, earliestGet) = (BucketOf(key), history.Now);
         Operation? put = null;
         var asked = settings with { OnResent = () => put!.MayRepeat = true };
         try
         {
-            await (key.Sort is { } sort ? bucket.Collection(key.Collection).UpdateAsync(sort, Mutate, asked)
-                : keepsTtl ? bucket.UpdateKeepingTtlAsync(key.Name, Mutate, asked)
-                : bucket.UpdateAsync(key.Name, Mutate, asked));
-            put!.Primaries = put.Quorum.PW;
+            if (mayDecline)
+            {
+                var outcome = await (key.Sort is { } sort
+                    ? bucket.Collection(key.Collection).UpdateIfAsync(sort, Accepts, _ => [Values.Of(put!)], asked)
+                    : bucket.UpdateIfAsync(key.Name, Accepts, _ => [Values.Of(put!)], asked, keepsTtl));
+                Assert.Equal(put is not null, outcome.IsWritten);
+            }
+            else
+            {
+                await (key.Sort is { } sort ? bucket.Collection(key.Collection).UpdateAsync(sort, Mutate, asked)
+                    : keepsTtl ? bucket.UpdateKeepingTtlAsync(key.Name, Mutate, asked)
+                    : bucket.UpdateAsync(key.Name, Mutate, asked));
+            }
+            put?.Primaries = put.Quorum.PW;
             EndPut(Ending.Ok);
         }
         catch (DynamoException e)
@@ -52,15 +63,33 @@ internal sealed class TypedCalls(DynamoClient client, RequestSettings settings)
             EndPut(ClientEndpoint.EndingOf(e));
         }
 
+        bool Accepts(string[]? siblings)
+        {
+            var get = RecordGet(siblings);
+            put = get.Number % 3 == 0 ? null : BeginPut(get);
+            return put is not null;
+        }
+
         string[] Mutate(string[]? siblings)
+        {
+            put = BeginPut(RecordGet(siblings));
+            return [Values.Of(put)];
+        }
+
+        Operation RecordGet(string[]? siblings)
         {
             EndPut(Ending.Denied);
             var get = begin(new(Verb.Get, key) { Ending = Ending.Ok, Shown = NumbersOf(key, siblings) });
             get.Start = earliestGet;
             history.End(get);
-            put = begin(new(Verb.PutIfUnchanged, key) { Basis = get, Saw = get.Shown });
-            earliestGet = put.Start;
-            return [Values.Of(put)];
+            return get;
+        }
+
+        Operation BeginPut(Operation get)
+        {
+            var next = begin(new(Verb.PutIfUnchanged, key) { Basis = get, Saw = get.Shown });
+            earliestGet = next.Start;
+            return next;
         }
 
         void EndPut(Ending ending)
