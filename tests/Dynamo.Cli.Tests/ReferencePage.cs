@@ -22,7 +22,7 @@ internal static class ReferencePage
         | 0 | Success |
         | 1 | Key not found, or a verification failed |
         | 2 | The command or the request was refused, or an import had bad lines |
-        | 3 | The cluster could not complete the request |
+        | 3 | The cluster could not complete the request, or a backup is missing, damaged or unfit for the restore |
         | 4 | The condition of a conditional write failed |
         | 5 | The cursor of `watch` has expired |
 
