@@ -34,4 +34,20 @@ internal static class Conflicts
             }
         }
     }
+
+    /// <summary>Like <see cref="RetryAsync"/>, for a try that returns its failure.</summary>
+    /// <param name="clock">The client's clock.</param>
+    /// <param name="readAndWrite">Makes one try.</param>
+    /// <param name="isConflict">Whether another writer was first in a try.</param>
+    /// <param name="cancellation">Ends the tries.</param>
+    public static async Task<T> RetryWhileAsync<T>(
+        ClientClock clock, Func<Task<T>> readAndWrite, Func<T, bool> isConflict, CancellationToken cancellation)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            var result = await readAndWrite().ConfigureAwait(false);
+            if (!isConflict(result) || tries == MaxTries) return result;
+            await BackOffAsync(clock, tries, cancellation).ConfigureAwait(false);
+        }
+    }
 }

@@ -32,18 +32,16 @@ public sealed partial class DynamoClient
         CancellationToken cancellation = default)
     {
         var takesTurns = value.Length >= MinBytesToTakeTurns || IsLinearizable(key.Bucket);
-        return takesTurns ? InTurnAsync(key, ReadAndPutAsync, settings, cancellation) : ReadAndPutAsync();
+        return takesTurns ? InTurnAsync(key, RetryAsync, settings, cancellation) : RetryAsync();
+
+        Task<DynamoResult<PutResult>> RetryAsync() =>
+            Conflicts.RetryWhileAsync(Clock, ReadAndPutAsync, put => put.Error is DynamoConditionException, cancellation);
 
         async Task<DynamoResult<PutResult>> ReadAndPutAsync()
         {
-            for (var tries = 1; ; tries++)
-            {
-                var got = await TryGetContextAsync(key, settings, cancellation).ConfigureAwait(false);
-                if (!got.IsDone) return new DynamoResult<PutResult>(null, got.Error);
-                var put = await TryPutAsync(key, value, got.Value.Context, settings, cancellation).ConfigureAwait(false);
-                if (put.Error is not DynamoConditionException || tries == Conflicts.MaxTries) return put;
-                await Conflicts.BackOffAsync(Clock, tries, cancellation).ConfigureAwait(false);
-            }
+            var got = await TryGetContextAsync(key, settings, cancellation).ConfigureAwait(false);
+            if (!got.IsDone) return new DynamoResult<PutResult>(null, got.Error);
+            return await TryPutAsync(key, value, got.Value.Context, settings, cancellation).ConfigureAwait(false);
         }
     }
 

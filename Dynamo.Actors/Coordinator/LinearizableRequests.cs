@@ -93,9 +93,13 @@ internal sealed class LinearizableRequests(RequestContext context)
     private void Route(ClientCall call, RegisterOperation operation)
     {
         var request = call.Request;
+        if (request is GetRequest { IsForwarded: false })
+        {
+            Run(call, operation, hasTurn: false);
+            return;
+        }
         var route = ElectorateOf(request.Key).Route(context.View);
-        if (request is GetRequest { IsForwarded: false }) Run(call, operation, hasTurn: false);
-        else if (request.IsForwarded || (route is [var first, ..] && first == context.View.Self)) AwaitTurn(call, operation);
+        if (request.IsForwarded || (route is [var first, ..] && first == context.View.Self)) AwaitTurn(call, operation);
         else Forward(call, route);
     }
 
@@ -178,12 +182,9 @@ internal sealed class LinearizableRequests(RequestContext context)
     private void Forward(ClientCall call, IEnumerable<NodeId> nodes)
     {
         if (call.Request is PutRequest put) context.Admission.RecentWrites.PassedOn(put.WriteId, put.Id);
-        context.Admission.BeginDelegation(call);
-        context.Asks.Await(call, Relay.StartAsync(context, call, nodes), (reply, failure) =>
+        context.Delegate(call, Relay.StartAsync(context, call, nodes), reply =>
         {
-            context.Admission.EndDelegation(call);
-            if (failure is not null) context.Replies.AddFailure(call, failure);
-            else if (reply is RequestFailed { Kind: FailureKind.WrongNode }) AwaitCoordinator(call);
+            if (reply is RequestFailed { Kind: FailureKind.WrongNode }) AwaitCoordinator(call);
             else context.Replies.Add(call, reply!);
         });
     }

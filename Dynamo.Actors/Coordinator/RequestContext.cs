@@ -117,14 +117,22 @@ internal sealed class RequestContext : IDisposable
     /// <summary>Replies with the result of a listing, query or relay. The call counts as in flight until then.</summary>
     /// <param name="replyOf">Runs in the coordinator's turn.</param>
     /// <param name="mayDefer">A failure may be retried: see <see cref="RequestAdmission.TryDefer"/>.</param>
-    public void Delegate<T>(ClientCall call, Task<T> work, Func<T?, ClientReply> replyOf, bool mayDefer)
+    public void Delegate<T>(ClientCall call, Task<T> work, Func<T?, ClientReply> replyOf, bool mayDefer) =>
+        Delegate(call, work, result =>
+        {
+            var isDeferred = mayDefer && result is RequestFailed && Admission.TryDefer(call);
+            if (!isDeferred) Replies.Add(call, replyOf(result));
+        });
+
+    /// <summary>Counts the call as in flight until the work ends, and fails the call if the work throws.</summary>
+    /// <param name="onResult">Runs in the coordinator's turn.</param>
+    public void Delegate<T>(ClientCall call, Task<T> work, Action<T?> onResult)
     {
         Admission.BeginDelegation(call);
         Asks.Await(call, work, (result, failure) =>
         {
             Admission.EndDelegation(call);
-            if (mayDefer && result is RequestFailed && Admission.TryDefer(call)) return;
-            if (failure is null) Replies.Add(call, replyOf(result));
+            if (failure is null) onResult(result);
             else Replies.AddFailure(call, failure);
         });
     }

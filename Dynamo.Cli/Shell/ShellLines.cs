@@ -31,7 +31,8 @@ internal sealed class ShellLines
         _editor = new LineEditor(Prompt, _history, text => root.Parse(text).GetCompletions(text.Length).Select(c => c.Label));
         LoadHistory();
         Console.CancelKeyPress += OnInterrupt;
-        Console.Out.WriteLine("Enter commands without 'dynamo'. 'help' lists them, 'use BUCKET' picks a bucket, Tab completes, 'exit' quits.");
+        Console.Out.WriteLine(
+            "Enter commands without 'dynamo'. 'help' lists them, 'use BUCKET' picks a bucket, Tab completes, 'exit' quits.");
     }
 
     public static bool IsTerminal => !Console.IsInputRedirected && !Console.IsOutputRedirected;

@@ -27,9 +27,9 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
     private bool _hasAskedOthers;
     private bool _isOutbid;
 
-    // The merged records of this step's votes, and the replicas whose records differed from the coordinator's.
+    // The merged records of this step's votes, and whether a replica's record differed from the coordinator's.
     private VersionSet _seen = VersionSet.Empty;
-    private readonly List<NodeId> _differing = [];
+    private bool _recordsDiffer;
 
     private long _ballot;
     private long _lastProposedAt;
@@ -93,7 +93,7 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
         if (vote.Set is not { } record) return;
         _seen = _seen.Merge(record);
         if (isOwn) _request = _request with { KnownDigest = VersionCodec.Digest(key, record) };
-        else _differing.Add(node);
+        else _recordsDiffer = true;
     }
 
     // After a higher ballot, a new round is quicker than waiting for a replica that is down.
@@ -123,9 +123,9 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
             BeginRound(at, effects);
             return;
         }
-        if (_differing.Count > 0) effects.AddRange(_inFavour.Select(node => new RoundEffect.Repair(node, _seen)));
+        if (_recordsDiffer) effects.AddRange(_inFavour.Select(node => new RoundEffect.Repair(node, _seen)));
         // A write is acknowledged only once a majority has its commit, also if an earlier attempt has made it.
-        if (refusal is null && operation != RegisterOperation.Read && _differing.Count > 0)
+        if (refusal is null && operation != RegisterOperation.Read && _recordsDiffer)
             CommitSeen(state, at, effects);
         else End(new RoundEffect.Decided(state, refusal, [.. _inFavour]), effects);
     }
@@ -198,7 +198,7 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
         _serial++;
         _inFavour.Clear();
         _awaited.Clear();
-        _differing.Clear();
+        _recordsDiffer = false;
         _seen = VersionSet.Empty;
         _isOutbid = false;
         _hasAskedOthers = false;

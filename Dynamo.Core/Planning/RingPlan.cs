@@ -68,7 +68,8 @@ public sealed record RingPlan(
         if (mayPromote) claimed = ClaimPrefixes.Order(claimed, [.. claimants], sizes);
         var owners = overtaking is null ? claimed : [.. claimed.Select((list, p) => overtaking.Pin(p, list))];
         var target = new HashRing(ring.Epoch + 1, owners);
-        if (staged.Count == 0 && target.HasOwnersOf(ring.Serving)) throw new PlanException("nothing is staged, and the ring needs no rebalancing");
+        if (staged.Count == 0 && target.HasOwnersOf(ring.Serving))
+            throw new PlanException("nothing is staged, and the ring needs no rebalancing");
         ImmutableArray<ImmutableArray<NodeId>> complete = [.. current.Zip(owners, WithoutPromoted)];
         // With fewer than N nodes, no new owner replaces a departing one, whose writes may have one other copy or none.
         var consolidates = state.Level >= FeatureLevel.V090 && target.Nodes.Count < Math.Min(replicas, serving.Nodes.Count);

@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Core.Errors;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Errors;
@@ -35,14 +36,15 @@ internal sealed class KeyWrite(
                 mustExist: context.IsNone, seen => client.TryDeleteIfUnchangedAsync(key, seen, settings, _aborted));
         if (!context.IsNone) return await client.TryDeleteAsync(key, context, settings, _aborted);
         // In a linearizable bucket, a write between the read and the delete makes the delete fail.
-        for (var tries = 1; ; tries++)
-        {
-            var read = await ReadAsync(mustExist: true);
-            if (!read.IsDone) return read.Problem;
-            var result = await client.TryDeleteAsync(key, read.Value.Context, settings, _aborted);
-            if (result.Error is not DynamoConditionException || tries == Conflicts.MaxTries) return result;
-            await Conflicts.BackOffAsync(client.Clock, tries, _aborted);
-        }
+        return await Conflicts.RetryWhileAsync(
+            client.Clock, ReadAndDeleteAsync, deleted => deleted.Problem?.Code == FailureCodes.ConditionFailed, _aborted);
+    }
+
+    private async Task<OrProblem<PutResult>> ReadAndDeleteAsync()
+    {
+        var read = await ReadAsync(mustExist: true);
+        if (!read.IsDone) return read.Problem;
+        return await client.TryDeleteAsync(key, read.Value.Context, settings, _aborted);
     }
 
     // A lost race is evaluated again, because the preconditions may hold for the new value too (If-Match: *).
