@@ -146,7 +146,7 @@ internal static class FeedRules
         return FeedSetting.Of(isLocal ? noted : Math.Max(noted, own.Generation), own.RetentionMs);
     }
 
-    private static long BootstrapOf(ClusterState state) => state.Level < FeatureLevel.V090 ? 0 : new RollCalls(state).Stamp.Founding;
+    private static long BootstrapOf(ClusterState state) => state.Level < FeatureLevel.V090 ? 0 : new RollCalls(state).Bootstrap;
 
     private static bool IsNews(ClusterState state, string bucket, FeedSetting theirs) =>
         SharedOf(state, bucket) is var own && own.Merge(theirs.Shared()) != own;

@@ -19,6 +19,10 @@ internal sealed class RollCalls(ClusterState state)
     public RollStamp Stamp { get; } =
         LatestCalls(state).Select(call => call.Stamp).LastOrDefault(new RollStamp(state.Header.FoundingId, 0));
 
+    /// <summary>The latest founding that no restore began. A restore continues the history of the cluster that it fills.</summary>
+    public long Bootstrap => LatestCalls(state).Where(call => StampBeforeRestore(call.Stamp) is null)
+        .Select(call => call.Stamp.Founding).LastOrDefault(state.Header.FoundingId);
+
     /// <summary>The stamp on requests. Until all members have answered a restore's first call, some know only the former one.</summary>
     public RollStamp SentStamp => Stamp.Call == 1 && FormerStamp is { } former ? former : Stamp;
 

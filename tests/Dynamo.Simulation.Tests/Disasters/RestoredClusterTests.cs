@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Tombstones;
@@ -84,6 +85,22 @@ public sealed class RestoredClusterTests
         site.Wait(10);
         Assert.DoesNotContain(RingRecovery.PendingWarning, restored.Operator.Status, StringComparison.Ordinal);
         Assert.NotEqual(0, RingRecovery.Of(absent.FullState).Epoch);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_recovery_after_a_restore_keeps_the_new_clusters_cursors(bool merges) => Run((restored, site) =>
+    {
+        var cluster = site.Cluster;
+        cluster.Finish(restored.Operator.Admin.SetFeedAsync(cluster.Nodes[0].Address, "orders", TimeSpan.FromHours(1), Limit));
+        var feed = cluster.State.FeedOf("orders");
+
+        cluster.Run(restored.StartRestore(merges), Limit);
+        site.Wait(10);
+
+        Assert.NotEqual(0, RingRecovery.Of(cluster.Nodes[0].FullState).Epoch);
+        Assert.All(cluster.Members, node => Assert.Equal(feed, node.State.FeedOf("orders")));
     });
 
     private static void Run(Action<RestoredCluster, DisasterSite> test) => OwnThread.Run(() =>
