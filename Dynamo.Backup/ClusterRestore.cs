@@ -130,7 +130,7 @@ public sealed class ClusterRestore(
         // In a bucket in use, restored keys are ordinary writes, which its indexes follow while they serve.
         var filled = IndexFence.IsRebuild(backup, options, cluster) ? destinations : destinations.Except(contents.WithValues);
         var fenced = options.IsDryRun ? [] : IndexFence.BucketsOf(cluster, filled, plan);
-        await new IndexFence(patcher, admin.Nodes.Clock, cluster.ClusterName, fenced).RunAsync(async () =>
+        await new IndexFence(admin.Nodes, cluster, fenced, timeout, cancellation).RunAsync(async () =>
         {
             plan = await SetOptionalAsync(plan, SetAsync, protects: false);
             await RestoreAsync(name, records, restorer, tracker);

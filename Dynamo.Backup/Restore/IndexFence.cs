@@ -11,8 +11,10 @@ using Dynamo.Protocol;
 namespace Dynamo.Backup.Restore;
 
 /// <summary>Makes the indexes of the buckets that a restore fills count as building (see <see cref="BucketFill"/>).</summary>
-internal sealed class IndexFence(BucketPatcher patcher, ClientClock clock, string site, string[] buckets)
+internal sealed class IndexFence(
+    NodeQuestions nodes, ClusterDirectory cluster, string[] buckets, TimeSpan timeout, CancellationToken cancellation)
 {
+    private const int MaxContacts = 3;
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromMilliseconds(BucketFill.LeaseMs / 3);
 
     /// <summary>
@@ -57,7 +59,7 @@ internal sealed class IndexFence(BucketPatcher patcher, ClientClock clock, strin
     private async Task RenewUntilAsync(Task filling)
     {
         using var stop = new CancellationTokenSource();
-        while (buckets.Length > 0 && await Task.WhenAny(filling, clock.PauseAsync(RenewalInterval, stop.Token)) != filling)
+        while (buckets.Length > 0 && await Task.WhenAny(filling, nodes.Clock.PauseAsync(RenewalInterval, stop.Token)) != filling)
             await TrySetAsync(BucketFill.Open);
         stop.CancelInline();
     }
@@ -65,6 +67,28 @@ internal sealed class IndexFence(BucketPatcher patcher, ClientClock clock, strin
     private async Task TrySetAsync(string value) => await SetAsync(value)
         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-    private Task SetAsync(string value) => Task.WhenAll(buckets.Select(
-        bucket => patcher.RunAsync(new(bucket) { Index = (BucketFill.RestoreRegister(site), value) }, change: null)));
+    // The restore may have failed because its contact is gone, and its fence should still end at once.
+    private async Task SetAsync(string value)
+    {
+        var register = BucketFill.RestoreRegister(cluster.ClusterName);
+        Member[] contacts =
+        [
+            .. cluster.State.Present.OrderBy(member => member.Id != cluster.Node)
+                .ThenBy(member => cluster.Unreachable.Contains(member.Id)).Take(MaxContacts),
+        ];
+        foreach (var contact in contacts)
+        {
+            var patcher = new BucketPatcher(nodes, contact.Address, timeout, cancellation);
+            try
+            {
+                await Task.WhenAll(
+                    buckets.Select(bucket => patcher.RunAsync(new(bucket) { Index = (register, value) }, change: null)));
+                return;
+            }
+            catch (DynamoException) when (contact != contacts[^1])
+            {
+                // The next node may be up.
+            }
+        }
+    }
 }

@@ -81,6 +81,23 @@ internal sealed class FenceCourses : IDisposable
         return course.LookUp("over a minute after the restore was killed");
     }
 
+    public static IEnumerable<Violation> LoseContactOfRestore(ScriptedRun run)
+    {
+        using var course = new FenceCourses(run);
+        run.Cluster.Finish(course._client.RemoveAsync(Ada));
+        run.Pass(1);
+        var restoring = course.RestoreAsync(new() { Bucket = Bucket });
+        Assert.True(run.Cluster.World.RunUntil(course.IsRestored, Timeout));
+        run.Cluster.Kill(run.Nodes[0], losesTail: false);
+        run.Cluster.Finish(Task.WhenAny(restoring));
+        run.Cluster.Start(run.Nodes[0]);
+
+        run.Pass(10);
+        _ = course._function.CatchUpAsync();
+        run.Pass(3);
+        return course.LookUp("after the restore has lost its contact and ended");
+    }
+
     public void Dispose() => _target.Dispose();
 
     private Task<RestoreReport> RestoreAsync(RestoreOptions options) =>
