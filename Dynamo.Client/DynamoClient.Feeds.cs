@@ -102,7 +102,9 @@ public sealed partial class DynamoClient
                 var response = await _system.AskFromOutside<IWireMessage>(
                     NodePaths.GossiperAt(_system, member.Address), new DirectoryRequest(known.StateHash),
                     _options.AttemptTimeout, cancellation).ConfigureAwait(false);
-                if ((response as ClusterDirectory ?? known).State is { Ring.To.IsNone: false } state) return state;
+                var state = (response as ClusterDirectory ?? known).State;
+                // Commands do not wait for a node that has left, so its state may lack their changes.
+                if (!state.Ring.To.IsNone && !state.IsGone(member.Id)) return state;
             }
             catch (AskTimeoutException)
             {
