@@ -22,7 +22,10 @@ internal sealed class NodeOperator(
         {
             if (draw.Release == Release.Held) node.Settings += Hold;
             if (draw.IsUpgraded && OldProgramsFactAttribute.Folder is { } previous)
+            {
                 node.Program = Path.Combine(previous, "host", "dynamo-host");
+                logbook.OldNodesUntil = double.PositiveInfinity;
+            }
         }
         await cluster.StartAsync();
         await UntilWholeAsync();
@@ -36,6 +39,7 @@ internal sealed class NodeOperator(
         if (draw.IsUpgraded) await UpgradeAsync(cluster.Nodes[0]);
         if (draw.Faults.Count > 0) await StrikeAsync();
         foreach (var node in draw.IsUpgraded ? cluster.Nodes.Skip(1) : []) await UpgradeAsync(node);
+        if (logbook.OldNodesUntil is not null) logbook.OldNodesUntil = logbook.Now;
         if (draw.Joins) await JoinAsync();
         if (draw.Salvages) await SalvageAsync(data);
     }

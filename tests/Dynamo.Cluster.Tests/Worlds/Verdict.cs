@@ -11,6 +11,9 @@ internal sealed record Verdict(IReadOnlyList<string> Faults, IReadOnlyList<strin
     // The limits of a key that the workload may exceed: its siblings' bytes, and the races of one conditional write.
     private static readonly string[] StatedLimits = ["dynamo.limits.record-bytes", "changed during each of"];
 
+    // Only 0.10.0 has these words. It divides a node's limit among its coordinators, and so refuses a load below that limit.
+    private const string DividedLimit = "a coordinator of node";
+
     public bool HasPassed => Faults.Count == 0 && Unjudged.Count == 0;
 
     public string Result => Faults.Count > 0 ? "FAILED" : Unjudged.Count > 0 ? "not judged" : "passed";
@@ -24,6 +27,7 @@ internal sealed record Verdict(IReadOnlyList<string> Faults, IReadOnlyList<strin
         var inOutages = 0;
         foreach (var failure in logbook.Failures.Concat(FailuresOf(requests)).OrderBy(failure => failure.End))
         {
+            if (failure.Start < logbook.OldNodesUntil && failure.Text.Contains(DividedLimit, StringComparison.Ordinal)) continue;
             if (logbook.Outages.Any(outage => outage.Explains(failure))) inOutages++;
             else if (starvation.EvidenceFor(failure) is { } evidence) unjudged.Add($"{failure} ({evidence})");
             else faults.Add($"{failure}");

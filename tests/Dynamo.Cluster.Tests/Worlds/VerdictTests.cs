@@ -64,6 +64,18 @@ public sealed class VerdictTests
         Assert.Equal(result, ResultWith(_ => Idle));
     }
 
+    [Theory]
+    [InlineData($"a coordinator of {Full}", 11d, Passed)]
+    [InlineData($"a coordinator of {Full}", 9d, Failed)]
+    [InlineData($"a coordinator of {Full}", null, Failed)]
+    [InlineData(Full, 11d, Failed)]
+    public void Only_a_node_that_awaits_its_upgrade_may_divide_its_limit(string error, double? upgradedAt, string result)
+    {
+        _logbook.OldNodesUntil = upgradedAt;
+        Request(10, 10.1, error);
+        Assert.Equal(result, ResultWith(_ => Idle));
+    }
+
     [Fact]
     public void Nothing_explains_a_permanent_failure()
     {
