@@ -24,7 +24,7 @@ public sealed class LateTwinTests
         Store(cluster, seen, Added(VersionSet.Empty, 1, Resent, 5));
         Store(cluster, late, Added(VersionSet.Empty, 3, Resent, 5));
         cluster.Kill(late, losesTail: false);
-        bystander.Disk.Room = DiskRoom.Full;
+        bystander.Disk.Room = DiskRoom.DeletesOnly;
         cluster.World.RunFor(TimeSpan.FromSeconds(5));
         var got = cluster.Run(client.GetAsync("k"), Limit);
         Assert.True(got.IsFound);
