@@ -19,7 +19,7 @@ internal sealed class NodeAdmission
     private readonly LargePuts _largePuts;
 
     // The limit applies to each pool. Otherwise an index, which writes hundreds of entries at once, would displace clients.
-    private readonly Pool _requests = new(), _upkeep = new();
+    private readonly FairShares<ulong> _requests = new(), _upkeep = new();
 
     public NodeAdmission(DynamoSettings settings)
     {
@@ -39,13 +39,12 @@ internal sealed class NodeAdmission
     /// <summary>The requests that count against the same limit as those of the party.</summary>
     public int InFlightBeside(Party party)
     {
-        lock (_gate) return PoolOf(party).InFlight;
+        lock (_gate) return PoolOf(party).Total;
     }
 
     public bool Admits(Party party)
     {
-        var pool = PoolOf(party);
-        lock (_gate) return pool.Shares.Admits(party.Bucket, pool.InFlight, _capacity.Limit);
+        lock (_gate) return PoolOf(party).Admits(party.Bucket, _capacity.Limit);
     }
 
     public bool MayBeginLarge(ClientCall call, TimeSpan now)
@@ -60,14 +59,7 @@ internal sealed class NodeAdmission
         lock (_gate) _capacity.Tick(now);
     }
 
-    private Pool PoolOf(Party party) => party.IsUpkeep ? _upkeep : _requests;
-
-    private sealed class Pool
-    {
-        public FairShares<ulong> Shares { get; } = new();
-
-        public int InFlight { get; set; }
-    }
+    private FairShares<ulong> PoolOf(Party party) => party.IsUpkeep ? _upkeep : _requests;
 
     /// <summary>The requests of one coordinator. A coordinator that fails loses its requests, and must return their slots.</summary>
     internal sealed class Slots(NodeAdmission node)
@@ -138,18 +130,14 @@ internal sealed class NodeAdmission
         {
             CollectionsMarshal.GetValueRefOrAddDefault(_byParty, party, out _)++;
             Count++;
-            var pool = node.PoolOf(party);
-            pool.Shares.Began(party.Bucket);
-            pool.InFlight++;
+            node.PoolOf(party).Began(party.Bucket);
         }
 
         private void Remove(Party party)
         {
             if (--CollectionsMarshal.GetValueRefOrAddDefault(_byParty, party, out _) == 0) _byParty.Remove(party);
             Count--;
-            var pool = node.PoolOf(party);
-            pool.Shares.Ended(party.Bucket);
-            pool.InFlight--;
+            node.PoolOf(party).Ended(party.Bucket);
         }
     }
 }

@@ -55,7 +55,7 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
             var lane = _turns.Dequeue();
             var next = lane.Next.Peek();
             isLate = (now - (next.Made > openedAt ? next.Made : openedAt)).Ticks > next.Timeout.Ticks / 2;
-            call = isLate || _shares.Admits(lane, InFlight, _capacity.Limit) ? lane.Next.Dequeue() : null;
+            call = isLate || _shares.Admits(lane, _capacity.Limit) ? lane.Next.Dequeue() : null;
             if (lane.Next.Count > 0) _turns.Enqueue(lane);
             if (call is null) continue;
             _waiting--;

@@ -8,23 +8,30 @@ internal sealed class FairShares<TParty>
 {
     private readonly Dictionary<TParty, int> _inFlight = [];
 
+    /// <summary>The requests in flight of all parties.</summary>
+    public int Total { get; private set; }
+
     /// <summary>
     /// A lone party may use the whole limit. Beyond the limit there is a reserve of a tenth, for parties that have less than
     /// an equal share.
     /// </summary>
-    /// <param name="total">The requests in flight of all parties.</param>
-    public bool Admits(TParty party, int total, int limit)
+    public bool Admits(TParty party, int limit)
     {
-        if (total < limit) return true;
+        if (Total < limit) return true;
         var own = _inFlight.GetValueOrDefault(party);
         var others = _inFlight.Count - (own > 0 ? 1 : 0);
-        return others > 0 && own < Math.Max(1, limit / (others + 1)) && total < limit + Math.Max(1, limit / 10);
+        return others > 0 && own < Math.Max(1, limit / (others + 1)) && Total < limit + Math.Max(1, limit / 10);
     }
 
-    public void Began(TParty party) => CollectionsMarshal.GetValueRefOrAddDefault(_inFlight, party, out _)++;
+    public void Began(TParty party)
+    {
+        CollectionsMarshal.GetValueRefOrAddDefault(_inFlight, party, out _)++;
+        Total++;
+    }
 
     public void Ended(TParty party)
     {
         if (--CollectionsMarshal.GetValueRefOrAddDefault(_inFlight, party, out _) <= 0) _inFlight.Remove(party);
+        Total--;
     }
 }

@@ -29,7 +29,7 @@ public sealed class FairSharesTests
     private int Fill(string party)
     {
         var before = _inFlight.Count;
-        while (_shares.Admits(party, _inFlight.Count, Limit))
+        while (_shares.Admits(party, Limit))
         {
             _shares.Began(party);
             _inFlight.Enqueue(party);
