@@ -228,7 +228,7 @@ public sealed class ClusterRestore(
     {
         var cluster = await DirectoryAsync();
         if (cluster.State.Level < FeatureLevel.V070) return;
-        foreach (var node in cluster.State.Present.Select(member => member.Address).Prepend(contact).Distinct())
+        foreach (var node in Contacts.InOrder(cluster).Prepend(contact).Distinct())
             if (await admin.TryDemandProofAsync(node, peer: "", cancellation)) return;
         throw new BackupException(
             $"the keys are restored, but no node has confirmed that linked data centres will get them. {resume}");

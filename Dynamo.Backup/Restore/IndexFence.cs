@@ -71,14 +71,10 @@ internal sealed class IndexFence(
     private async Task SetAsync(string value)
     {
         var register = BucketFill.RestoreRegister(cluster.ClusterName);
-        Member[] contacts =
-        [
-            .. cluster.State.Present.OrderBy(member => member.Id != cluster.Node)
-                .ThenBy(member => cluster.Unreachable.Contains(member.Id)).Take(MaxContacts),
-        ];
+        NodeAddress[] contacts = [.. Contacts.InOrder(cluster).Take(MaxContacts)];
         foreach (var contact in contacts)
         {
-            var patcher = new BucketPatcher(nodes, contact.Address, timeout, cancellation);
+            var patcher = new BucketPatcher(nodes, contact, timeout, cancellation);
             try
             {
                 await Task.WhenAll(

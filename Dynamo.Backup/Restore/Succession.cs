@@ -61,12 +61,12 @@ internal sealed class Succession(
     /// <returns>The directory of the node that took the request, from just before it; null: no node has saved the change.</returns>
     private async Task<ClusterDirectory?> TellAnyAsync<T>(IWireMessage request, Func<ClusterState, SavedChange> changeOf)
     {
-        foreach (var node in cluster.State.Present.OrderBy(member => member.Id != cluster.Node))
+        foreach (var node in Contacts.InOrder(cluster))
         {
             try
             {
-                var before = await admin.DirectoryAsync(node.Address, timeout, cancellation);
-                await admin.Nodes.AskGossiperAsync<T>(node.Address, request, timeout, cancellation);
+                var before = await admin.DirectoryAsync(node, timeout, cancellation);
+                await admin.Nodes.AskGossiperAsync<T>(node, request, timeout, cancellation);
                 await admin.UntilSavedAsync(before, changeOf(before.State), timeout, cancellation);
                 return before;
             }
