@@ -41,8 +41,9 @@ internal static class KeyScan
         var room = new ByteBudget(MaxBytes);
         var found = engine.ListKeys(range, StorageKey.EncodedStart(asked.Bucket, []), PageMerge.MaxKeys);
         KeySummary[] scanned = [.. found.TakeWhile(summary => room.TryTake(summary.Key.Encoded.Length))];
-        var held = scanned.Where(summary =>
-            summary.IsLive(nowMs) ? !asked.SkipsLive : engine.Summary(summary.Key) is { Digest: not 0, DeletedAt: 0 });
+        var held = scanned.Where(summary => summary.IsLive(nowMs)
+            ? asked.Purpose == HeldKeysPurpose.ProveEmpty
+            : engine.Summary(summary.Key) is { Digest: not 0, DeletedAt: 0 });
         var isEnd = scanned.Length == found.Count && found.Count < PageMerge.MaxKeys;
         return new HeldKeys([.. held.Select(summary => summary.Key)], isEnd ? null : scanned[^1].Key);
     }

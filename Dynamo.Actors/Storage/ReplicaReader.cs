@@ -71,7 +71,7 @@ internal sealed class ReplicaReader : UntypedActor
             case WhileRefusing(ItemsRequest asked): Query(asked, refusesWrites: true); break;
             case WhileRefusing(ReadBatch reads): Sender.Tell(_reads.Answer(reads, _damaged) with { RefusesWrites = true }); break;
             // A failed commit may come back when the store reopens, so a failed store cannot prove that a bucket is empty.
-            case HeldKeysRequest { SkipsLive: false } when _engine.Failure is { } failure:
+            case HeldKeysRequest { Purpose: HeldKeysPurpose.ProveEmpty } when _engine.Failure is { } failure:
                 Sender.Tell(new AdminRefused($"the store of node {_self} has failed: {failure}"));
                 break;
             case HeldKeysRequest asked:

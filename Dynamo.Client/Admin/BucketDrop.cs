@@ -71,7 +71,7 @@ internal sealed class BucketDrop(
         if (!cluster.State.IsLinearizable(bucket))
             return await TryEachAsync(held.HintsAsync(cancellation), DeleteHintsAsync).ConfigureAwait(false);
         // The next get would commit an abandoned proposal.
-        var proposed = held.HeldAsync(skipsLive: true, cancellation).Select(DynamoKey.Of).Chunk(MaxInFlight);
+        var proposed = held.HeldAsync(HeldKeysPurpose.Drop, cancellation).Select(DynamoKey.Of).Chunk(MaxInFlight);
         return await TryEachAsync(proposed, DeleteProposedAsync).ConfigureAwait(false);
     }
 

@@ -29,12 +29,12 @@ internal sealed class BucketKeys(NodeQuestions nodes, Member member, string buck
 
     /// <inheritdoc cref="HeldKeysRequest"/>
     public async IAsyncEnumerable<StorageKey> HeldAsync(
-        bool skipsLive, [EnumeratorCancellation] CancellationToken cancellation)
+        HeldKeysPurpose purpose, [EnumeratorCancellation] CancellationToken cancellation)
     {
         StorageKey? after = null;
         do
         {
-            var request = new HeldKeysRequest(bucket, after, skipsLive);
+            var request = new HeldKeysRequest(bucket, after, purpose);
             var page = await AskAsync<HeldKeys>(NodePaths.Replica, request, cancellation).ConfigureAwait(false);
             foreach (var key in page.Keys) yield return key;
             after = page.ScannedTo;

@@ -138,7 +138,7 @@ internal sealed class LinearizableCommand(
         }
         foreach (var (node, keys) in members)
         {
-            await foreach (var key in keys.HeldAsync(skipsLive: false, cancellation).ConfigureAwait(false))
+            await foreach (var key in keys.HeldAsync(HeldKeysPurpose.ProveEmpty, cancellation).ConfigureAwait(false))
                 throw NotEmpty(node, key);
         }
     }

@@ -15,8 +15,16 @@ internal sealed record SwitchLinearizable(string Bucket, Linearizability Next, l
 /// Asks a replica for the next keys of a bucket that have a value or a proposal, once its earlier writes are stored.
 /// Answered by <see cref="HeldKeys"/> or <see cref="AdminRefused"/>. Needs feature level 0.11.0.
 /// </summary>
-/// <param name="SkipsLive">Only the keys that a listing would miss are wanted.</param>
-internal sealed record HeldKeysRequest(string Bucket, StorageKey? After, bool SkipsLive) : IWireMessage;
+internal sealed record HeldKeysRequest(string Bucket, StorageKey? After, HeldKeysPurpose Purpose) : IWireMessage;
+
+internal enum HeldKeysPurpose : byte
+{
+    /// <summary>The caller needs proof that the bucket is empty. It gets every key, and a failed store refuses.</summary>
+    ProveEmpty,
+
+    /// <summary>The caller drops the bucket. It gets only the keys that a listing would miss.</summary>
+    Drop,
+}
 
 /// <param name="ScannedTo">Where the next page starts; null: this page is the last.</param>
 internal sealed record HeldKeys(ImmutableArray<StorageKey> Keys, StorageKey? ScannedTo) : IWireMessage;
@@ -41,10 +49,15 @@ internal static class LinearizableCodec
     {
         to.Text(request.Bucket);
         to.MaybeKey(request.After);
-        to.Bool(request.SkipsLive);
+        to.Byte((byte)request.Purpose);
     }
 
-    public static HeldKeysRequest ReadRequest(ref ByteReader from) => new(from.Text(), from.MaybeKey(), from.Bool());
+    public static HeldKeysRequest ReadRequest(ref ByteReader from)
+    {
+        var request = new HeldKeysRequest(from.Text(), from.MaybeKey(), (HeldKeysPurpose)from.Byte());
+        return Enum.IsDefined(request.Purpose) ? request
+            : throw new MalformedBytesException($"unknown purpose {request.Purpose} of a request for held keys");
+    }
 
     public static void Write(ByteWriter to, HeldKeys page)
     {

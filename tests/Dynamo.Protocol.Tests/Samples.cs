@@ -246,7 +246,7 @@ internal static class Samples
             [Vote.Abstention, new(VoteKind.Outbid, Promised: 8), new(VoteKind.Counts, Ballots.Commit(7, Apple)), Vote.Withheld]),
         ["adopt"] = new AdoptRequest(1, Cart, Apple, 3000, IsForwarded: true),
         ["switch linearizable"] = new SwitchLinearizable("b", Linearizability.TurningOn, 300),
-        ["held keys request"] = new HeldKeysRequest("b", Cart, SkipsLive: true),
+        ["held keys request"] = new HeldKeysRequest("b", Cart, HeldKeysPurpose.Drop),
         ["held keys"] = new HeldKeys([Cart], Cart),
         ["take linearizable snapshot"] = new TakeLinearizableSnapshot(new(1, 16) { KnowsItems = true }),
         ["items held query"] = ItemsHeldQuery.Instance,

@@ -39,10 +39,10 @@ public sealed class StorageReplicaTests : Akka.TestKit.Xunit2.TestKit
     {
         _engine.Fail(new StoreException("the disk is gone"));
 
-        _replica.Tell(new HeldKeysRequest("names", After: null, SkipsLive: false), TestActor);
+        _replica.Tell(new HeldKeysRequest("names", After: null, HeldKeysPurpose.ProveEmpty), TestActor);
         Assert.Equal("the store of node n1 has failed: the disk is gone", ExpectMsg<AdminRefused>(Given.Long).Reason);
 
-        _replica.Tell(new HeldKeysRequest("names", After: null, SkipsLive: true), TestActor);
+        _replica.Tell(new HeldKeysRequest("names", After: null, HeldKeysPurpose.Drop), TestActor);
         Assert.Empty(ExpectMsg<HeldKeys>(Given.Long).Keys);
     }
 
