@@ -60,9 +60,6 @@ public sealed class CommandFailedException : Exception;
 internal sealed class Commands(WiredCluster cluster, Logbook logbook, Credentials? credentials) : IDisposable
 {
     private const int MaxAttempts = 3;
-
-    // A node of 0.10.0 may report this for a change that it has saved.
-    private const string UnsavedChange = "no node has confirmed that it has saved the change";
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
     private readonly Cli _dynamo = new() { Variables = credentials?.AdminVariables ?? [] };
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false })
@@ -131,12 +128,10 @@ internal sealed class Commands(WiredCluster cluster, Logbook logbook, Credential
     private async Task<Reply> RecordAsync(string command, Refusal[] intended, Func<Task<Reply>> run)
     {
         var start = logbook.Now;
-        var meetsOldNodes = cluster.Nodes.Any(node => node.Program != Programs.Host);
         var reply = await run();
         logbook.Note($"{command} (from {start:0.000} s): {reply}");
         var text = $"{reply}";
-        var isIntended = intended.Any(reply.Is) || (meetsOldNodes && text.Contains(UnsavedChange, StringComparison.Ordinal));
-        if (reply.ReachedAll || isIntended) return reply;
+        if (reply.ReachedAll || intended.Any(reply.Is)) return reply;
         var failureClass = reply.MayPassLater ? Failure.ClassOf(text) : FailureClass.Permanent;
         logbook.Failures.Enqueue(new(command, start, logbook.Now, failureClass, text) { IsCommand = true });
         return reply;

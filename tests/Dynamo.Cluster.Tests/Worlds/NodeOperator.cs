@@ -39,7 +39,6 @@ internal sealed class NodeOperator(
         if (draw.IsUpgraded) await UpgradeAsync(cluster.Nodes[0]);
         if (draw.Faults.Count > 0) await StrikeAsync();
         foreach (var node in draw.IsUpgraded ? cluster.Nodes.Skip(1) : []) await UpgradeAsync(node);
-        if (logbook.OldNodesUntil is not null) logbook.OldNodesUntil = logbook.Now;
         if (draw.Joins) await JoinAsync();
         if (draw.Salvages) await SalvageAsync(data);
     }
@@ -99,7 +98,9 @@ internal sealed class NodeOperator(
         var stop = await node.StopAsync();
         logbook.Judge(Rule.SafeStops, stop.Status == 0, $"{node.Name} has stopped with status {stop.Status}: {stop.Errors}");
         await whileStopped();
+        var wasOld = node.Program != Programs.Host;
         node.Program = Programs.Host;
+        if (wasOld && cluster.Nodes.All(other => other.Program == Programs.Host)) logbook.OldNodesUntil = logbook.Now;
         await node.StartAsync();
         await UntilWholeAsync();
         await Waiting.UntilAsync(IsReadyAsync, World.Limit, "ready nodes");

@@ -69,11 +69,13 @@ public sealed class VerdictTests
     [InlineData($"a coordinator of {Full}", 9d, Failed)]
     [InlineData($"a coordinator of {Full}", null, Failed)]
     [InlineData(Full, 11d, Failed)]
-    public void Only_a_node_that_awaits_its_upgrade_may_divide_its_limit(string error, double? upgradedAt, string result)
+    public void A_fault_of_the_previous_release_is_known_only_while_that_release_runs(
+        string error, double? upgradedAt, string result)
     {
         _logbook.OldNodesUntil = upgradedAt;
         Request(10, 10.1, error);
         Assert.Equal(result, ResultWith(_ => Idle));
+        Assert.Equal(result == Passed ? 1 : 0, Verdict.Of(_logbook, _history, []).Known.Count);
     }
 
     [Fact]
