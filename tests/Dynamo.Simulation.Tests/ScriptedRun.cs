@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Simulation.Tests.Feeds;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
@@ -18,9 +19,11 @@ internal sealed class ScriptedRun : IDisposable
     {
         var world = new SimWorld(1) { Mutation = scenario.Wire };
         var buckets = Workload.BucketsOf(() => BucketOptions.Default).ToImmutableSortedDictionary();
+        if (scenario.HasRegisters) buckets = buckets.Add(Workload.Registers, LinearizableSwitch.Pinned(BucketOptions.Default));
         Cluster = new(world, options with { Mutation = scenario.Storage, Shape = options.Shape with { Buckets = buckets } });
         Cluster.AwaitFounding();
         Cluster.MakeBuckets();
+        if (scenario.HasRegisters) MakeLinearizable(Workload.Registers);
         var history = new History(buckets, () => world.Now.TotalSeconds)
         {
             Nodes = Nodes.Length,
@@ -90,4 +93,7 @@ internal sealed class ScriptedRun : IDisposable
     public SimulationRun Summary(IEnumerable<Violation> found) => Simulation.Summary(Cluster.World, Workload.History, found);
 
     public void Dispose() => Cluster.Dispose();
+
+    private void MakeLinearizable(string bucket) =>
+        Cluster.Finish(Admin.SetLinearizableAsync(Nodes[0].Address, bucket, isLinearizable: true, Timeout));
 }

@@ -1,3 +1,4 @@
+using Dynamo.Core.Replicas;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -16,7 +17,13 @@ internal sealed record KnownFault(string Name, Func<SimulationRun> Script, Func<
 /// </summary>
 internal static class KnownFaults
 {
-    public static IReadOnlyList<KnownFault> All { get; } = [];
+    public static IReadOnlyList<KnownFault> All { get; } =
+    [
+        // The node cannot tell the bucket from an ordinary one, in which it must serve the stale get.
+        new("stale-get-of-unknown-linearizable-bucket", MemberScripts.ReadRegisterFromLonelyNode, (found, world) =>
+            found.Rule == Rule.Linearizable && found.Text.Contains(" stale shows []", StringComparison.Ordinal)
+            && world.Cluster!.Nodes.Any(node => node.Process.IsAlive && Completeness.MayLackBucketOptions(node.FullState))),
+    ];
 
     /// <returns>Null: the violation is new.</returns>
     public static string? NameOf(Violation found, SimWorld world) => All.FirstOrDefault(fault => fault.Signature(found, world))?.Name;

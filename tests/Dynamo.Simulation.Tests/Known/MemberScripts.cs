@@ -37,6 +37,25 @@ internal static class MemberScripts
         return run.Summary(run.Check());
     }
 
+    /// <summary>The only running node has lost its disk, and a new client allows a stale get of a linearizable key.</summary>
+    public static SimulationRun ReadRegisterFromLonelyNode()
+    {
+        var scenario = Scenario.Usual with { HasRegisters = true };
+        using var run = new ScriptedRun(scenario, new(Nodes: 3));
+        var (lonely, key) = (run.Nodes[0], new Key(Workload.Registers, "k"));
+        run.Put(key);
+        run.Kill(run.Nodes);
+        lonely.Disk.Wipe();
+        run.Start(lonely);
+        var newClient = Simulation.Endpoint(2, run.Cluster, scenario);
+        for (var i = 0; i < 4; i++)
+        {
+            run.Pass(8);
+            run.Await(run.Workload.SendAsync(newClient, isStrict: false, new Operation(Verb.Get, key) { AllowsStale = true }));
+        }
+        return run.Summary(run.Check());
+    }
+
     /// <summary>All nodes have slow disks, and crash as soon as a command has changed a bucket.</summary>
     public static SimulationRun CrashAfterBucketChange()
     {
