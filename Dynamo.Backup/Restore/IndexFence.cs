@@ -72,13 +72,13 @@ internal sealed class IndexFence(
     {
         var register = BucketFill.RestoreRegister(cluster.ClusterName);
         NodeAddress[] contacts = [.. Contacts.InOrder(cluster).Take(MaxContacts)];
+        var patcher = new FencePatcher(nodes, timeout, cancellation);
         foreach (var contact in contacts)
         {
-            var patcher = new BucketPatcher(nodes, contact, timeout, cancellation);
             try
             {
                 await Task.WhenAll(
-                    buckets.Select(bucket => patcher.RunAsync(new(bucket) { Index = (register, value) }, change: null)));
+                    buckets.Select(bucket => patcher.RunAsync(contact, new(bucket) { Index = (register, value) })));
                 return;
             }
             catch (DynamoException) when (contact != contacts[^1])

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Dynamo.Client.Indexes;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
@@ -129,23 +131,40 @@ public sealed partial class DynamoAdmin
         TimeSpan timeout, CancellationToken stop)
     {
         if (!IndexBucket.Is(bucket, here.State, here.ClusterName)) return await drop().ConfigureAwait(false);
-        await FenceAsync("1").ConfigureAwait(false);
+        var unfenced = await SetFenceAsync("1").ConfigureAwait(false);
+        RequireMajority(here.State.Ring.Serving.Nodes, unfenced);
+        // Lookups of a declared index rely on their coordinator's state.
+        if (unfenced.Count > 0) await _nodes.Pause(GossipAllowance, stop).ConfigureAwait(false);
+        await DeleteCheckpointsAsync().ConfigureAwait(false);
         var result = await drop().ConfigureAwait(false);
-        await FenceAsync("").ConfigureAwait(false);
+        await SetFenceAsync("").ConfigureAwait(false);
+        await DeleteCheckpointsAsync().ConfigureAwait(false);
         return result;
 
-        // The deleted checkpoints tell the clients whose directory is outdated, and all clients below feature level 0.9.0.
-        async Task FenceAsync(string value)
+        async Task<IReadOnlySet<NodeId>> SetFenceAsync(string value)
         {
-            var patch = new BucketPatch(bucket) { Index = (IndexBucket.DropRegister, value) };
-            var unreached = here.State.Level < FeatureLevel.V090 ? []
-                : (await PatchBucketAsync(contact, patch, timeout, cancellation: stop).ConfigureAwait(false)).Unreached;
-            // Lookups of a declared index rely on their coordinator's state.
-            if (unreached.Count > 0 && value != "") await _nodes.Pause(GossipAllowance, stop).ConfigureAwait(false);
+            if (here.State.Level < FeatureLevel.V090) return ImmutableHashSet<NodeId>.Empty;
+            var fence = new BucketPatch(bucket) { Index = (IndexBucket.DropRegister, value) };
+            return await new FencePatcher(_nodes, timeout, stop).RunAsync(contact, fence).ConfigureAwait(false);
+        }
+
+        // The deleted checkpoints tell the clients whose directory is outdated, and all clients below feature level 0.9.0.
+        async Task DeleteCheckpointsAsync()
+        {
             var majority = IndexStore.MajorityOf(here, bucket);
             await foreach (var key in client.ListAsync(bucket, default, majority, stop).ConfigureAwait(false))
                 if (IndexBucket.IsCursor(key.ToStorageKey()))
                     await client.RemoveAsync(key, majority, stop).ConfigureAwait(false);
         }
+    }
+
+    // Gossip could not bring the fence from a cut-off minority to the nodes that serve lookups.
+    private static void RequireMajority(IReadOnlyCollection<NodeId> ring, IReadOnlySet<NodeId> unfenced)
+    {
+        var fenced = ring.Count(node => !unfenced.Contains(node));
+        if (fenced >= QuorumRules.Majority(ring.Count)) return;
+        throw new DynamoUnavailableException(
+            $"nothing was dropped: only {fenced} of {ring.Count} nodes have stopped their lookups. Those stay stopped until "
+            + "you run the command again, once most nodes respond");
     }
 }

@@ -14,9 +14,11 @@ using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Indexes;
 
-/// <summary>A restore stops the lookups of an index only while the index may be incomplete.</summary>
+/// <summary>A restore or a drop stops the lookups of an index exactly while the index may be incomplete.</summary>
 internal sealed class FenceCourses : IDisposable
 {
+    public const string Found = "found", Missed = "missed", Refused = "refused";
+
     public static readonly SimOptions Options = new(Nodes: 3);
 
     private const string Bucket = "customers";
@@ -98,11 +100,75 @@ internal sealed class FenceCourses : IDisposable
         return course.LookUp("after the restore has lost its contact and ended");
     }
 
+    /// <returns>The results of the lookups during the drop, without repeats.</returns>
+    public static IEnumerable<string> DropEntriesThroughCutOffNode(ScriptedRun run)
+    {
+        using var course = new FenceCourses(run);
+        course.CutOffContact();
+        var dropping = course.DropEntriesAsync();
+        var results = new HashSet<string>();
+        while (!dropping.IsCompleted) results.Add(course.ResultOfLookup());
+        run.Cluster.Finish(dropping);
+        results.Add(course.ResultOfLookup());
+        run.Pass(15);
+        Assert.Equal(Found, course.ResultOfLookup());
+        return results;
+    }
+
+    /// <returns>The message of the drop, whose administrator reaches only a node that is cut off.</returns>
+    public static string DropEntriesInMinority(ScriptedRun run)
+    {
+        using var course = new FenceCourses(run);
+        course.CutOffContact();
+        foreach (var node in run.Nodes[1..]) run.Cluster.World.Network.Cut(BackupMutations.RestoreProcess, node.Id.Name);
+        var failure = Assert.Throws<DynamoUnavailableException>(() => run.Cluster.Finish(course.DropEntriesAsync()));
+        Assert.Equal(Found, course.ResultOfLookup());
+        return failure.Message;
+    }
+
+    /// <returns>Whether each node has seen the fence of a restore, whose contact is cut off from the other nodes.</returns>
+    public static IEnumerable<bool> FenceThroughCutOffNode(ScriptedRun run)
+    {
+        using var course = new FenceCourses(run);
+        var cluster = run.Await(course._admin.DirectoryAsync(course.Contact, Timeout));
+        course.CutOffContact();
+        var register = BucketFill.RestoreRegister(run.Cluster.Name);
+        var fill = new TaskCompletionSource();
+        var fencing = new IndexFence(course._admin.Nodes, cluster, [Bucket], Timeout, default).RunAsync(() => fill.Task);
+        run.Pass(5);
+        bool[] fenced = [.. run.Nodes.Select(IsFenced)];
+        fill.SetResult();
+        run.Cluster.Finish(fencing);
+        Assert.DoesNotContain(run.Nodes, IsFenced);
+        return fenced;
+
+        bool IsFenced(SimNode node) => node.FullState.BucketTable[Bucket].Registers[register].Value == BucketFill.Open;
+    }
+
     public void Dispose() => _target.Dispose();
 
     private Task<RestoreReport> RestoreAsync(RestoreOptions options) =>
         new ClusterRestore(_admin, Contact, _target, Timeout, merges: true, null, default) { Random = new(1) }
             .RunAsync(_backup, options);
+
+    private Task DropEntriesAsync() => _admin.DropBucketAsync(Contact, _client, IndexBucket.Of(_run.Cluster.Name), Timeout);
+
+    // The administrator still reaches all nodes, and the client only the other two.
+    private void CutOffContact()
+    {
+        var (network, contact) = (_run.Cluster.World.Network, _run.Nodes[0].Id.Name);
+        foreach (var node in _run.Nodes[1..]) network.Cut(contact, node.Id.Name);
+        network.Cut(contact, IndexUsers.Finder);
+        _run.Pass(15);
+    }
+
+    private string ResultOfLookup()
+    {
+        _run.Pass(0.05);
+        var query = new IndexQuery("Oslo") { Timeout = TimeSpan.FromMilliseconds(100) };
+        var page = _run.Await(DynamoResult.OfAsync(_client.DeclaredIndex(Bucket, IndexStage.Name).FindPageAsync(query)));
+        return !page.IsDone ? Refused : page.Value.Items.Count == 1 ? Found : Missed;
+    }
 
     private bool IsRestored() =>
         _run.Nodes.All(node => !node.Engine!.Read(new(Ada.ToStorageKey())).Versions.IsDeleted);

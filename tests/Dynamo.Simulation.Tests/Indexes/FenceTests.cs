@@ -11,4 +11,28 @@ public sealed class FenceTests
 
         Assert.Empty(FenceCourses.LoseContactOfRestore(run));
     });
+
+    [Fact]
+    public void A_drop_of_all_entries_fences_the_nodes_that_its_contact_cannot_reach() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, FenceCourses.Options);
+
+        Assert.DoesNotContain(FenceCourses.Missed, FenceCourses.DropEntriesThroughCutOffNode(run));
+    });
+
+    [Fact]
+    public void A_drop_of_all_entries_deletes_nothing_unless_a_majority_has_its_fence() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, FenceCourses.Options);
+
+        Assert.StartsWith("nothing was dropped: only 1 of 3 nodes", FenceCourses.DropEntriesInMinority(run));
+    });
+
+    [Fact]
+    public void A_restore_fences_the_nodes_that_its_contact_cannot_reach() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, FenceCourses.Options);
+
+        Assert.Equal([true, true, true], FenceCourses.FenceThroughCutOffNode(run));
+    });
 }
