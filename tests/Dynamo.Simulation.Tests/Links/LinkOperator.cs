@@ -132,10 +132,14 @@ internal sealed class LinkOperator(SimWorld world, Ledger ledger, OperatedSite[]
         site.RolledBackAt = world.Now;
         foreach (var node in site.Cluster.Members.Where(node => node.Process.IsAlive).ToArray())
             site.Cluster.Kill(node, losesTail: false);
+        var others = Array.FindAll(sites, other => other != site && !other.IsDestroyed);
+        var unsentDeletes = ledger.Keys.FindAll(key => site.HasTombstone(key.Key)
+            && others.Any(other => other.HasAnyValue(key.Key)) && !others.Any(other => other.HasTombstone(key.Key)));
         foreach (var restore in copies) restore();
         foreach (var node in site.Cluster.Members.ToArray()) site.Cluster.Start(node);
         foreach (var key in ledger.Keys.Where(key => site.Held(key.Key).IsDeleted)) key.MissingFromCopyOf = site;
         foreach (var key in ledger.Keys.Where(key => site.HasAnyValue(key.Key))) key.InCopyOf = site;
+        foreach (var key in unsentDeletes.Where(key => !site.HasTombstone(key.Key))) key.IsDeleteRolledBack = true;
     }
 
     private Task PauseAsync(TimeSpan max) => world.Delay(max * random.NextDouble());

@@ -49,6 +49,8 @@ internal sealed class OperatedSite(string name, SimCluster cluster, Chaos chaos)
     public VersionSet Held(DynamoKey key) => cluster.Members.Aggregate(
         VersionSet.Empty, (all, node) => all.Merge(node.Engine!.Read(new RecordKey(key.ToStorageKey())).Versions));
 
+    public bool HasTombstone(DynamoKey key) => Held(key).HasTombstone;
+
     /// <summary>Some member has a value of the key, as a record or a hint.</summary>
     public bool HasAnyValue(DynamoKey key) => (
         from node in cluster.Members

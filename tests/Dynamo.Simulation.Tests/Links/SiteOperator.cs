@@ -22,8 +22,12 @@ internal sealed class SiteOperator(SimWorld world, Ledger ledger, OperatedSite[]
     /// <summary>A site that was started from copies may have sent them.</summary>
     public bool HasMerged { get; private set; }
 
-    /// <summary>The key's value is in copies from which the site was started, or which were merged into all sites.</summary>
-    public bool MayRevive(LedgerKey key, OperatedSite site) => key.InCopyOf == site || (key.InCopyOf is not null && HasMerged);
+    /// <summary>
+    /// The key's value is in copies from which the site was started, or which were merged into all sites. Or those copies
+    /// have replaced its only tombstones.
+    /// </summary>
+    public bool MayRevive(LedgerKey key, OperatedSite site) =>
+        key.InCopyOf == site || (key.InCopyOf is not null && HasMerged) || key.IsDeleteRolledBack;
 
     // A mutant's run repeats the command that the mutation breaks, so that few seeds catch it.
     private int? Focus => world.Mutation switch
