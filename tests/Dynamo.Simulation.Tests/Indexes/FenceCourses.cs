@@ -165,6 +165,11 @@ internal sealed class FenceCourses : IDisposable
     private string ResultOfLookup()
     {
         _run.Pass(0.05);
+        return LookUpDeclared();
+    }
+
+    private string LookUpDeclared()
+    {
         var query = new IndexQuery("Oslo") { Timeout = TimeSpan.FromMilliseconds(100) };
         var page = _run.Await(DynamoResult.OfAsync(_client.DeclaredIndex(Bucket, IndexStage.Name).FindPageAsync(query)));
         return !page.IsDone ? Refused : page.Value.Items.Count == 1 ? Found : Missed;
@@ -186,9 +191,7 @@ internal sealed class FenceCourses : IDisposable
     private List<Violation> LookUp(string when)
     {
         var violations = new List<Violation>();
-        var query = new IndexQuery("Oslo") { Timeout = TimeSpan.FromMilliseconds(100) };
-        var declared = _run.Await(DynamoResult.OfAsync(_client.DeclaredIndex(Bucket, IndexStage.Name).FindPageAsync(query)));
-        if (!declared.IsDone || declared.Value.Items.Count != 1)
+        if (LookUpDeclared() != Found)
             violations.Add(new(Rule.Available, $"a declared index does not serve {when}"));
         var function = _run.Await(DynamoResult.OfAsync(_function.FindPageAsync("any")));
         if (!function.IsDone || function.Value.Matches.Count != 1)
