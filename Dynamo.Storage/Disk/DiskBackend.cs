@@ -91,6 +91,12 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false) =>
         Scan(null, table, from, to, visit, isReversed);
 
+    public IReadOnlyList<int> FindEmpty(Table table, IEnumerable<(byte[] From, byte[] To)> ranges)
+    {
+        using var use = Use();
+        return use.Backend.FindEmpty(table, _reads.TimingSeeks(ranges));
+    }
+
     public byte[]?[]? TryGetMany(Table table, IReadOnlyList<byte[]> keys)
     {
         using var use = Use();

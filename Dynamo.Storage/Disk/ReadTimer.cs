@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Dynamo.Storage.Disk;
 
 /// <summary>Tells from the duration of recent reads whether they wait for a disk or hit the page cache.</summary>
@@ -18,6 +20,17 @@ internal sealed class ReadTimer
 
     /// <param name="duration">Until the first row. A seek visits every level, so it takes longer than a get.</param>
     public void NoteSeek(TimeSpan duration) => Note(duration.TotalMicroseconds > 500);
+
+    /// <summary>Counts the time that the caller spends on each target as one seek.</summary>
+    public IEnumerable<T> TimingSeeks<T>(IEnumerable<T> targets)
+    {
+        foreach (var target in targets)
+        {
+            var began = Stopwatch.GetTimestamp();
+            yield return target;
+            NoteSeek(Stopwatch.GetElapsedTime(began));
+        }
+    }
 
     private void Note(bool isSlow)
     {

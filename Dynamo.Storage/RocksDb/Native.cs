@@ -71,6 +71,8 @@ internal static unsafe partial class Native
     [LibraryImport(Library)] public static partial void rocksdb_readoptions_set_snapshot(nint options, nint snapshot);
     [LibraryImport(Library)] public static partial void rocksdb_readoptions_set_fill_cache(nint options, byte fill);
     [LibraryImport(Library)]
+    public static partial void rocksdb_readoptions_set_max_skippable_internal_keys(nint options, ulong count);
+    [LibraryImport(Library)]
     public static partial void rocksdb_readoptions_set_iterate_upper_bound(nint options, byte* key, nint length);
     [LibraryImport(Library)]
     public static partial void rocksdb_readoptions_set_iterate_lower_bound(nint options, byte* key, nint length);

@@ -33,8 +33,10 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     {
         var (prefix, page, maxSorted) = (new KeyPrefix(plain), new List<KeySummary>(), (2L * max) + 64);
         byte[][] starts = hasItems && plain.Length > 0 ? [prefix.Plain, prefix.OfItems] : [plain];
+        var empty = new EmptySlices(rows, starts, RowKeys.SliceOf(range.Last), preloader);
         for (var slice = FirstSlice; slice <= RowKeys.SliceOf(range.Last) && page.Count < max; slice = NextSlice(slice))
         {
+            if (empty.Contains(slice)) continue;
             PreloadSlices(slice, plain);
             var matches = new List<StorageKey>();
             ScanMatches(slice, starts, key =>
@@ -42,6 +44,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
                 matches.Add(key);
                 return matches.Count <= maxSorted;
             });
+            if (matches.Count == 0) empty.ProbeAfter(slice);
             var left = range;
             if (matches.Count >= MinMatchesToScan)
             {

@@ -5,13 +5,14 @@ using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Storage.Backend;
 using Dynamo.Storage.Memory;
+using Dynamo.Storage.RocksDb;
 using Dynamo.Storage.Store;
 using Dynamo.Tests.Support;
 
 namespace Dynamo.Storage.Tests;
 
 /// <summary>Counts the rows that a page reads when 30,000 tombstones and a few values share two slices.</summary>
-public sealed class ListingCostTests
+public sealed class ListingCostTests : IDisposable
 {
     private static readonly StorageKey[] Keys =
     [
@@ -20,6 +21,8 @@ public sealed class ListingCostTests
             new Token((ulong)i << 38))),
     ];
 
+    private readonly TempFolder _folder = new();
+
     [Theory]
     [InlineData("queue", "", 300)]
     [InlineData("queue", "12", 2000)]
@@ -27,7 +30,7 @@ public sealed class ListingCostTests
     [InlineData("shop27999", "", 2)]
     public async Task A_page_of_keys_reads_few_rows(string bucket, string start, int maxRows)
     {
-        using var rows = await FillAsync();
+        using var rows = await FillAsync(new MemoryBackend());
         var (prefix, listed) = (StorageKey.EncodedStart(bucket, Encoding.UTF8.GetBytes(start)), new List<StorageKey>());
         for (var range = KeyRange.All; new NameIndex(rows, range).WithPrefix(prefix, 25, hasItems: false) is [.., var last] page;)
         {
@@ -41,15 +44,29 @@ public sealed class ListingCostTests
     [Fact]
     public async Task A_page_of_buckets_stops_within_the_tombstones()
     {
-        using var rows = await FillAsync();
+        using var rows = await FillAsync(new MemoryBackend());
         var page = new NameIndex(rows, KeyRange.All).OnePerBucket(nowMs: 1, 1000);
         Assert.InRange(rows.TakeCount(), 1, 9000);
         Assert.Equal([("shop6999", true), ("queue", false)], page.Select(s => (s.Key.Bucket, s.IsLive(1))));
     }
 
-    private static async Task<CountedRows> FillAsync()
+    [Fact]
+    public async Task A_small_bucket_on_RocksDB_takes_a_scan_for_few_slices()
     {
-        var (backend, value) = (new MemoryBackend(), Given.Value("v", 1));
+        using var rows = await FillAsync(new RocksDbBackend(_folder.At("db"), new(MemoryBudget.Min), OpenMode.Writable));
+        var prefix = StorageKey.EncodedStart("shop27999", []);
+
+        Assert.Single(new NameIndex(rows, KeyRange.All).WithPrefix(prefix, 25, hasItems: true));
+
+        const int slices = 4096, slicesPerProbe = 64, prefixes = 2;
+        Assert.InRange(rows.Scans, 1, prefixes * ((slices / slicesPerProbe) + 1));
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    private static async Task<CountedRows> FillAsync(IBackend backend)
+    {
+        var value = Given.Value("v", 1);
         var tombstone = value.Put(Given.Delete(value.Clock), Given.Dot(1, 1, 2));
         var store = new ReplicaStore(
             backend, new StoreOptions("memory", new StoreOwner("", ""), () => new StoreId(9)), writer =>
@@ -63,6 +80,8 @@ public sealed class ListingCostTests
     {
         private int _count;
 
+        public int Scans { get; private set; }
+
         public int TakeCount() => Interlocked.Exchange(ref _count, 0);
 
         public byte[]? Get(Table table, byte[] key)
@@ -71,11 +90,18 @@ public sealed class ListingCostTests
             return inner.Get(table, key);
         }
 
-        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false) => inner.Scan(table, from, to, (key, value) =>
+        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false)
         {
-            _count++;
-            return visit(key, value);
-        });
+            Scans++;
+            inner.Scan(table, from, to, (key, value) =>
+            {
+                _count++;
+                return visit(key, value);
+            });
+        }
+
+        public IReadOnlyList<int> FindEmpty(Table table, IEnumerable<(byte[] From, byte[] To)> ranges) =>
+            inner.FindEmpty(table, ranges);
 
         public void Dispose() => store.Dispose();
     }
