@@ -8,8 +8,8 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    # Twice what the gate should take.
-    timeout-minutes: 45
+    # Twice what the gate and the upgrade should take.
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
         with:
@@ -21,6 +21,7 @@ jobs:
       # For rclone, which comes from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
+      - run: .ci/soak upgrade
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

@@ -8,7 +8,6 @@ namespace Dynamo.Cluster.Tests;
 
 /// <summary>Nodes of two versions in one ring: DYNAMO_OLD_PROGRAMS names the folder of the other version's programs (docs/internals/testing.md#upgrades).</summary>
 [Collection(Crowd.Clusters)]
-[Trait("Level", "Gate")]
 public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);

@@ -14,12 +14,13 @@ public sealed class ScenarioTests(ITestOutputHelper output) : Judging(output)
     [Theory]
     [MemberData(nameof(SmallScenarios))]
     public void Every_promise_holds_in_the_first_seeds(string scenario) =>
-        AssertReached(scenario, run => run.Acked > 0, fixedSeeds: scenario == Scenario.SwarmName ? 8 : 1);
+        AssertReached(scenario, run => run.Acked > 0, fixedSeeds: scenario == Scenario.SwarmName ? 2 : 1);
 
     [Theory]
     [MemberData(nameof(Scenarios))]
     [Trait("Level", "Soak")]
-    public void Every_promise_holds(string scenario) => AssertReached(scenario, run => run.Acked > 0);
+    public void Every_promise_holds(string scenario) =>
+        AssertReached(scenario, run => run.Acked > 0, fixedSeeds: scenario == Scenario.SwarmName ? 8 : 2);
 
     [Fact]
     public void A_search_gives_half_of_its_seeds_to_the_swarm_and_each_scenario_meets_both_message_paths()

@@ -24,14 +24,16 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
 
     public static TheoryData<int> FixedIndexes => [.. Enumerable.Range(0, Fixed.Count())];
 
+    public static TheoryData<int> LongFixedIndexes => [.. Enumerable.Range(0, LongFixed.Count())];
+
     [Theory]
     [MemberData(nameof(FixedIndexes))]
-    public void No_fixed_fault_returns(int index)
-    {
-        var run = OwnThread.Run(Fixed.ElementAt(index));
+    public void No_fixed_fault_returns(int index) => AssertPasses(Fixed.ElementAt(index));
 
-        Assert.Empty(run.Faults.Concat(run.Known.Values));
-    }
+    [Theory]
+    [MemberData(nameof(LongFixedIndexes))]
+    [Trait("Level", "Soak")]
+    public void No_fixed_fault_with_a_long_script_returns(int index) => AssertPasses(LongFixed.ElementAt(index));
 
     /// <summary>The scripts of the faults that have left the list.</summary>
     internal static IEnumerable<Func<SimulationRun>> Fixed =>
@@ -39,7 +41,6 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         MemberScripts.ReadStaleFromLonelyNode,
         () => LinkScripts.CrashCollectorsInTurn(WireMutation.None),
         LinkScripts.RestoreThroughJoiningNode,
-        JournalScripts.BackUpCompactingActors,
         MemberScripts.RestartFirstFounders,
         MemberScripts.CrashAfterBucketChange,
         MemberScripts.RestartFirstContact,
@@ -50,8 +51,21 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         MemberScripts.BackUpWhileOneNodeGrows,
         IndexScripts.IndexLocalBucket,
         IndexScripts.DeclareUnderLastWriteWins,
-        IndexScripts.RebuildIndexedCluster,
         MemberScripts.JoinAfterMissedRollCalls,
         ContextScripts.WriteBesideUnseenReplacement,
     ];
+
+    /// <summary>Such scripts that take more than ten seconds.</summary>
+    private static IEnumerable<Func<SimulationRun>> LongFixed =>
+    [
+        JournalScripts.BackUpCompactingActors,
+        IndexScripts.RebuildIndexedCluster,
+    ];
+
+    private static void AssertPasses(Func<SimulationRun> script)
+    {
+        var run = OwnThread.Run(script);
+
+        Assert.Empty(run.Faults.Concat(run.Known.Values));
+    }
 }
