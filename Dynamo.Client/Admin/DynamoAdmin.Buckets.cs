@@ -12,7 +12,7 @@ public sealed class ChangedBucket
     internal ChangedBucket(ClusterDirectory directory, string bucket, IReadOnlyList<NodeId> unreached)
     {
         (Version, Options) = directory.State.BucketTable[bucket].Entry ?? new(0, directory.Defaults);
-        (State, Unreached) = (directory.State, unreached);
+        (Directory, Unreached) = (directory, unreached);
     }
 
     /// <summary>The number of times that the options were set.</summary>
@@ -24,7 +24,10 @@ public sealed class ChangedBucket
     /// <summary>The members that did not confirm the options. They learn them by gossip.</summary>
     public IReadOnlyList<NodeId> Unreached { get; }
 
-    internal ClusterState State { get; }
+    /// <summary>The directory of the node that took the change.</summary>
+    internal ClusterDirectory Directory { get; }
+
+    internal ClusterState State => Directory.State;
 }
 
 public sealed partial class DynamoAdmin

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Dynamo.Client.Indexes;
-using Dynamo.Core.Buckets;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
@@ -132,7 +131,13 @@ public sealed partial class DynamoAdmin
     {
         if (!IndexBucket.Is(bucket, here.State, here.ClusterName)) return await drop().ConfigureAwait(false);
         var unfenced = await SetFenceAsync("1").ConfigureAwait(false);
-        RequireMajority(here.State.Ring.Serving.Nodes, unfenced);
+        var n = here.State.OptionsOf(bucket, here.Defaults).Quorum.N;
+        if (IndexBucket.UnfencedPartition(here.State.Ring.Serving, n, unfenced) is { } partition)
+        {
+            throw new DynamoUnavailableException(
+                $"nothing was dropped: partition {partition} has no majority without {string.Join(", ", unfenced.Order())}, "
+                + "which did not confirm the drop. Lookups stay stopped until you run the command again, once these nodes respond");
+        }
         // Lookups of a declared index rely on their coordinator's state.
         if (unfenced.Count > 0) await _nodes.Pause(GossipAllowance, stop).ConfigureAwait(false);
         await DeleteCheckpointsAsync().ConfigureAwait(false);
@@ -156,15 +161,5 @@ public sealed partial class DynamoAdmin
                 if (IndexBucket.IsCursor(key.ToStorageKey()))
                     await client.RemoveAsync(key, majority, stop).ConfigureAwait(false);
         }
-    }
-
-    // Gossip could not bring the fence from a cut-off minority to the nodes that serve lookups.
-    private static void RequireMajority(IReadOnlyCollection<NodeId> ring, IReadOnlySet<NodeId> unfenced)
-    {
-        var fenced = ring.Count(node => !unfenced.Contains(node));
-        if (fenced >= QuorumRules.Majority(ring.Count)) return;
-        throw new DynamoUnavailableException(
-            $"nothing was dropped: only {fenced} of {ring.Count} nodes have stopped their lookups. Those stay stopped until "
-            + "you run the command again, once most nodes respond");
     }
 }

@@ -19,9 +19,8 @@ internal sealed class FencePatcher(NodeQuestions nodes, TimeSpan timeout, Cancel
         NodeId[] present = [.. changed.State.Present.Select(member => member.Id).Where(unreached.Contains)];
         if (present.Length == 0) return unreached;
 
-        var here = await nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
-        var known = present.Where(here.State.Members.ContainsKey);
-        var statuses = await nodes.StatusesAsync(here, timeout, cancellation, known).ConfigureAwait(false);
+        var here = changed.Directory;
+        var statuses = await nodes.StatusesAsync(here, timeout, cancellation, present).ConfigureAwait(false);
         foreach (var status in statuses.Received)
         {
             if (!unreached.Contains(status.Node)) continue;

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Indexes;
@@ -42,6 +43,22 @@ internal static partial class IndexBucket
 
     public static bool IsDropping(ClusterState state, string bucket) =>
         state.BucketTable[bucket].Registers[DropRegister].Value != "";
+
+    /// <summary>
+    /// A drop must not begin while the nodes without its <see cref="DropRegister"/> could serve a lookup, which reads a
+    /// majority of a partition's primaries. Gossip cannot bring the register to them if they are cut off from the others.
+    /// </summary>
+    /// <param name="n">The N of the entries' bucket.</param>
+    /// <returns>A partition in which no majority has the register; null: the drop may begin.</returns>
+    public static int? UnfencedPartition(HashRing ring, int n, IReadOnlySet<NodeId> unfenced)
+    {
+        for (var partition = 0; partition < ring.PartitionCount; partition++)
+        {
+            var majority = QuorumGroup.MajorityOf([.. ring.Primaries(partition, n)]);
+            if (QuorumGroup.Shortfall([majority], node => !unfenced.Contains(node)) is not null) return partition;
+        }
+        return null;
+    }
 
     /// <summary>
     /// Differs in another cluster, and after a drop of the bucket. An index is complete only for one origin.

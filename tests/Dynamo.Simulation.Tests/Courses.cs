@@ -61,6 +61,7 @@ internal static class Courses
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
         ["BucketsInUseFenced"] = new(Rule.Available, FenceCourses.Options, FenceCourses.MergeIntoBucketInUse),
         ["DeadFencesStay"] = new(Rule.Available, FenceCourses.Options, FenceCourses.KillRestoreAfterWrongClock),
+        ["FencesStayAtContact"] = new(Rule.TrueLookups, FenceCourses.Options, FenceCourses.DropEntriesThroughCutOffNode),
         ["RefillsSkipIncoming"] = new(Rule.StrictQuorums, MoveCourses.OptionsOf(3, joiners: 1), MoveCourses.LoseDiskBesideJoiner),
         ["RemovalsDiscardMoves"] = new(Rule.StrictQuorums, MoveCourses.OptionsOf(3, joiners: 4), MoveCourses.RemoveNodeDuringJoin),
         ["RemovalsLowerQuorums"] = new(Rule.StrictQuorums, Three with { Shape = Five.Shape }, ReadBesideRemovalOfStranger),

@@ -17,11 +17,10 @@ namespace Dynamo.Simulation.Tests.Indexes;
 /// <summary>A restore or a drop stops the lookups of an index exactly while the index may be incomplete.</summary>
 internal sealed class FenceCourses : IDisposable
 {
-    public const string Found = "found", Missed = "missed", Refused = "refused";
-
     public static readonly SimOptions Options = new(Nodes: 3);
 
     private const string Bucket = "customers";
+    private const string Found = "found", Missed = "missed", Refused = "refused";
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly MemoryTarget _target = new();
@@ -100,8 +99,7 @@ internal sealed class FenceCourses : IDisposable
         return course.LookUp("after the restore has lost its contact and ended");
     }
 
-    /// <returns>The results of the lookups during the drop, without repeats.</returns>
-    public static IEnumerable<string> DropEntriesThroughCutOffNode(ScriptedRun run)
+    public static IEnumerable<Violation> DropEntriesThroughCutOffNode(ScriptedRun run)
     {
         using var course = new FenceCourses(run);
         course.CutOffContact();
@@ -112,7 +110,7 @@ internal sealed class FenceCourses : IDisposable
         results.Add(course.ResultOfLookup());
         run.Pass(15);
         Assert.Equal(Found, course.ResultOfLookup());
-        return results;
+        return results.Contains(Missed) ? [new(Rule.TrueLookups, "a lookup misses a record during a drop of all entries")] : [];
     }
 
     /// <returns>The message of the drop, whose administrator reaches only a node that is cut off.</returns>

@@ -13,19 +13,12 @@ public sealed class FenceTests
     });
 
     [Fact]
-    public void A_drop_of_all_entries_fences_the_nodes_that_its_contact_cannot_reach() => OwnThread.Run(() =>
-    {
-        using var run = new ScriptedRun(Scenario.Usual, FenceCourses.Options);
-
-        Assert.DoesNotContain(FenceCourses.Missed, FenceCourses.DropEntriesThroughCutOffNode(run));
-    });
-
-    [Fact]
     public void A_drop_of_all_entries_deletes_nothing_unless_a_majority_has_its_fence() => OwnThread.Run(() =>
     {
         using var run = new ScriptedRun(Scenario.Usual, FenceCourses.Options);
 
-        Assert.StartsWith("nothing was dropped: only 1 of 3 nodes", FenceCourses.DropEntriesInMinority(run));
+        Assert.StartsWith(
+            "nothing was dropped: partition 0 has no majority without n2, n3,", FenceCourses.DropEntriesInMinority(run));
     });
 
     [Fact]

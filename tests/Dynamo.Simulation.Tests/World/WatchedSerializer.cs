@@ -130,6 +130,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSer
                 answers with { Kept = answers.Kept.RemoveAll(kept => kept.IsCovered) },
             (WireMutation.OptionsNotAwaited, ClusterDirectory directory) =>
                 directory with { State = directory.State.Merge(_world.Cluster!.State) },
+            (WireMutation.FencesStayAtContact, ClusterDirectory directory) when _process.Name == BackupMutations.RestoreProcess =>
+                directory with { State = directory.State.Merge(_world.Cluster!.Nodes[0].FullState), Unreachable = [] },
             (WireMutation.DropSkipsHints, HintKeys hints) => hints with { Keys = [] },
             (WireMutation.OwnClockTrusted, GossipAck ack) => ack with { Clock = Echo(ack.Clock) },
             (WireMutation.OwnClockTrusted, GossipMarks marks) => marks with { Clock = Echo(marks.Clock) },

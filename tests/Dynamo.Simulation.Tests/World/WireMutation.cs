@@ -176,6 +176,9 @@ public enum WireMutation
     /// <summary>The client that looks up never learns that a restore's fence was closed, so only the clock ends it.</summary>
     DeadFencesStay,
 
+    /// <summary>A drop of all index entries takes its contact's fence for that of every node.</summary>
+    FencesStayAtContact,
+
     /// <summary>A restarted process uses the reply addresses of its predecessor.</summary>
     ReplyAddressesRepeat,
 
