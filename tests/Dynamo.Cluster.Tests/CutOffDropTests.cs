@@ -13,7 +13,6 @@ public sealed class CutOffDropTests : IDisposable
     private const int Records = 20;
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
-    private readonly Cli _dynamo = new();
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly WiredCluster _cluster = new(
         3, "dynamo { bucket { n = 3, r = 2, w = 2 }, ring.partitions = 16 }",
@@ -30,17 +29,16 @@ public sealed class CutOffDropTests : IDisposable
         await _cluster.StartAsync();
         await using var admin = DynamoAdmin.Open(new());
         await Waiting.UntilAsync(() => Settling.IsWholeAsync(_cluster, admin), Limit);
-        await FillAsync(admin);
+        await using var client = await Cli.ConnectAsync(new DynamoClientOptions { Contacts = [Server.Address], Timeout = Timeout });
+        await FillAsync(admin, client);
         foreach (var lane in _cluster.From(Contact).Concat(_cluster.To(Contact))) lane.Cut();
         await Waiting.UntilAsync(async () => (await admin.StatusAsync(Contact.Address, Timeout)).Unreachable.Count == 2, Limit);
 
-        var dropping = _dynamo.RunAsync(
-            "admin", "drop-bucket", "indexes.dynamo", "--yes", "--contact", $"{Contact.Address}", "--timeout", "30s");
+        var dropping = admin.DropBucketAsync(Contact.Address, client, "indexes.dynamo", Timeout);
         var refusals = 0;
         while (!dropping.IsCompleted) refusals += await IsServedAsync() ? 0 : 1;
 
-        var drop = await dropping;
-        Assert.True(drop.Status == 0, drop.Errors);
+        await dropping;
         Assert.NotEqual(0, refusals);
         await Waiting.UntilAsync(IsServedAsync, Limit, "the rebuild of the index");
     }
@@ -49,12 +47,10 @@ public sealed class CutOffDropTests : IDisposable
     {
         _cluster.Dispose();
         _http.Dispose();
-        _dynamo.Dispose();
     }
 
-    private async Task FillAsync(DynamoAdmin admin)
+    private async Task FillAsync(DynamoAdmin admin, DynamoClient client)
     {
-        await using var client = await Cli.ConnectAsync(new DynamoClientOptions { Contacts = [Server.Address], Timeout = Timeout });
         for (var key = 0; key < Records; key++)
             await client.OverwriteAsync(new($"{key}", "customers"), """{"city":"Oslo"}"""u8.ToArray());
         await admin.DeclareIndexAsync(Contact.Address, "customers", "city", new("city"), Timeout);
