@@ -47,7 +47,8 @@ internal static class CleanStops
         return state;
     }
 
-    private static bool HasStopped(ClusterState state, NodeId node) =>
+    /// <summary>The node refuses all requests until it restarts, and its process may already have ended.</summary>
+    public static bool HasStopped(ClusterState state, NodeId node) =>
         state.Site[MarkKind.CleanStop, node.Name] is { Stage: MarkStage.Open } mark
         && state.Members.GetValueOrDefault(node)?.Incarnation == mark.Version;
 }
