@@ -10,6 +10,7 @@ public enum FeatureLevel
     V090 = 6,
     V0100 = 7,
     V0110 = 8,
+    V0120 = 9,
 }
 
 public static class FeatureLevels
@@ -24,6 +25,7 @@ public static class FeatureLevels
         FeatureLevel.V090 => "0.9.0",
         FeatureLevel.V0100 => "0.10.0",
         FeatureLevel.V0110 => "0.11.0",
+        FeatureLevel.V0120 => "0.12.0",
         _ => $"protocol {(int)level}",
     };
 }
