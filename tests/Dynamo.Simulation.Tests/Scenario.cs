@@ -304,9 +304,9 @@ public sealed record Scenario
     public int RegisterWorkers => FocusesOnRegisters ? 6 : HasRegisters ? 3 : 0;
 
     /// <summary>
-    /// The same run with a linearizable bucket, unless its feature level is too low or a founder is missing.
+    /// The same run with a linearizable bucket, unless a founder is missing.
     /// </summary>
-    public Scenario WithRegisters() => HoldsLevel || HasLateFounder ? this : this with
+    public Scenario WithRegisters() => HasLateFounder ? this : this with
     {
         HasRegisters = true,
         LocalBuckets = Sites > 1 ? [.. LocalBuckets, Workload.Registers] : LocalBuckets,

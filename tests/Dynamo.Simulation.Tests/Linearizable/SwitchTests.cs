@@ -167,10 +167,9 @@ public sealed class SwitchTests
     });
 
     [Fact]
-    public void The_option_is_refused_below_its_feature_level() => Run(
-        isOn: false, options: new(Nodes: 3, Partitions: 4) { HoldsLevel = true }, test: stage =>
-            Assert.Contains(
-                "needs feature level 0.11.0", stage.Fails<DynamoBadRequestException>(stage.SwitchAsync(isOn: true)).Message));
+    public void The_option_is_refused_below_its_feature_level() => Assert.Contains(
+        "needs feature level 0.11.0",
+        LinearizableSwitch.WhyNotOffered(ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V0100)), Bucket));
 
     [Fact]
     public void The_buckets_of_index_entries_cannot_have_the_option() => Run(isOn: false, test: stage =>
