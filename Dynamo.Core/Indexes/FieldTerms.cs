@@ -32,22 +32,41 @@ internal sealed record FieldTerms(FieldTerm[] Terms, string Sort = "", string? F
     public const int MaxSortBytes = 512;
 
     private const int MaxTerms = 1000;
-    private static readonly JsonDocumentOptions Json = new() { MaxDepth = 256 };
+    private const int MaxDepth = 256;
+    private static readonly JsonDocumentOptions Json = new() { MaxDepth = MaxDepth };
 
     private static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd"];
 
     public static FieldTerms Of(IndexDeclaration index, ReadOnlyMemory<byte> value)
     {
+        var json = value.Span.StartsWith(Encoding.UTF8.Preamble) ? value[3..] : value;
         try
         {
-            using var document =
-                JsonDocument.Parse(value.Span.StartsWith(Encoding.UTF8.Preamble) ? value[3..] : value, Json);
+            using var document = JsonDocument.Parse(json, Json);
             return document.RootElement.ValueKind is JsonValueKind.Object or JsonValueKind.Array
                 ? Of(index, document.RootElement) : new([], Fault: "the value is no JSON object");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            return new([], Fault: "the value is not JSON in UTF-8");
+            return new([], Fault: IsTooDeep(json.Span)
+                ? $"the value is nested deeper than {MaxDepth} levels" : "the value is not JSON in UTF-8");
+        }
+    }
+
+    private static bool IsTooDeep(ReadOnlySpan<byte> json)
+    {
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = MaxDepth + 1 });
+        try
+        {
+            while (reader.Read())
+            {
+                if (reader is { CurrentDepth: MaxDepth, TokenType: JsonTokenType.StartObject or JsonTokenType.StartArray }) return true;
+            }
+            return false;
+        }
+        catch (JsonException)
+        {
+            return false;
         }
     }
 

@@ -73,11 +73,15 @@ internal sealed class HoconParser(HoconTokens at, string[] scope, Func<Include, 
             throw start.Error($"'{name}' has no value: expected '= …' or '{{ … }}'");
         var isNextLine = at.SkipBlanks();
         var value = at.IsAtEnd || at.Next is ',' or '}' ? null : Value(path);
-        if (value is null || (isNextLine && at.Next is '=' or ':')) throw sign.Error($"'{name}' has no value on its line");
+        if (value is null || (isNextLine && IsKey(value))) throw sign.Error($"'{name}' has no value on its line");
         EndOfValue();
         return Nest(start, keys, !isAppend ? value
             : new Concatenation(sign, [new Substitution(sign, [], path, IsOptional: true), new Sequence(sign, [value])]));
     }
+
+    // What follows on the next line is a field of its own: key = …, key += … or key { … }.
+    private bool IsKey(HoconNode value) => at.Next is '=' or ':' or '+'
+        || (value is Concatenation { Parts: [Scalar, ..] parts } && parts.Any(part => part is Section));
 
     /// <param name="isSection">The value has no '='. Akka.NET allows the next key on the same line.</param>
     private HoconNode Value(string[] path, bool isSection = false)

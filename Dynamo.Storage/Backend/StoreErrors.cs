@@ -11,5 +11,5 @@ internal static class StoreErrors
 
     /// <summary>The disk is full, read-only or failing. Stored bytes are intact as far as known.</summary>
     public static StoreException DiskFailed(string store, string cause) =>
-        new($"the disk of the store {store} failed ({cause})") { IsOfDisk = true };
+        new($"the disk of the store {store} failed ({Inodes.Explain(store, cause)})") { IsOfDisk = true };
 }

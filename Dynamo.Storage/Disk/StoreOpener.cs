@@ -175,7 +175,8 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             var verb = e is IOException ? "used" : "written";
-            throw new StoreException($"the folder {folder.Path} cannot be {verb} (dynamo.storage.data-dir): {e.Message}", e);
+            var cause = Inodes.Explain(folder.Path, e.Message);
+            throw new StoreException($"the folder {folder.Path} cannot be {verb} (dynamo.storage.data-dir): {cause}", e);
         }
     }
 

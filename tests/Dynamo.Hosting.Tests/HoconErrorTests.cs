@@ -28,6 +28,8 @@ public sealed class HoconErrorTests
     [InlineData("a { b }", "1:5: 'b' has no value")]
     [InlineData("a =", "1:3: 'a' has no value on its line")]
     [InlineData("a =\nb = 2", "1:3: 'a' has no value on its line")]
+    [InlineData("a =\nb.c {\n d = 2 }", "1:3: 'a' has no value on its line")]
+    [InlineData("a =\nb += 2", "1:3: 'a' has no value on its line")]
     [InlineData("x { a = }", "1:7: 'a' has no value on its line")]
     [InlineData("a = , b = 1", "1:3: 'a' has no value on its line")]
     [InlineData("= 1", "1:1: expected a key, found '='")]

@@ -24,6 +24,12 @@ public sealed class FieldTermsTests
     }
 
     [Theory]
+    [InlineData(256, null)]
+    [InlineData(257, "the value is nested deeper than 256 levels")]
+    public void Json_that_is_too_deep_is_called_so(int levels, string? fault) =>
+        Assert.Equal(fault, Read(new("a"), $"{{'a':1,'b':{new string('[', levels - 1)}{new string(']', levels - 1)}}}").Fault);
+
+    [Theory]
     [InlineData("'İSTANBUL'", "istanbul", true)]
     [InlineData("'ΟΔΟΣ Ā𐐀ẞ'", "οδος ā𐐨ß", true)]
     [InlineData("'mıke'", "mike", false)]
