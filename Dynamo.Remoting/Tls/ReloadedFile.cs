@@ -2,7 +2,7 @@ namespace Dynamo.Remoting;
 
 /// <summary>
 /// A parsed file that is reloaded when its content changes, checked at most once a second. Timestamps are ignored:
-/// they miss a swapped symlink and a copy that preserves them. If a reload fails, the previous value stays.
+/// they miss a swapped symlink and a copy that preserves them. If a reload fails or hangs, the previous value stays.
 /// </summary>
 public sealed class ReloadedFile<T>
 {
@@ -16,6 +16,9 @@ public sealed class ReloadedFile<T>
     private byte[] _loaded;
     private byte[]? _reported;
     private long _checkedAt;
+
+    // A read that has outlasted its timeout, or whose result has not been used yet.
+    private FileRead? _read;
 
     /// <summary>Loads the file, and throws if that fails.</summary>
     /// <param name="failed">Called once for each later content that cannot be loaded.</param>
@@ -42,15 +45,24 @@ public sealed class ReloadedFile<T>
     private void Reload()
     {
         _checkedAt = _time.GetTimestamp();
+        // A slow disk must not keep the old value for ever, so a late result counts. It may be outdated by now.
+        if (_read is { HasEnded: true }) Load(_read);
+        Load(_read ?? new FileRead(_path));
+    }
+
+    private void Load(FileRead read)
+    {
+        _read = null;
         byte[] content = [];
         try
         {
-            content = File.ReadAllBytes(_path);
+            content = read.Await();
             if (!content.SequenceEqual(_loaded)) _value = _parse(new FileContent(_path, content));
             (_loaded, _reported) = (content, null);
         }
         catch (Exception e)
         {
+            if (e is TimeoutException) _read = read;
             // The next check tries again: a file that this one depends on may be replaced a moment later.
             if (_reported is null || !content.SequenceEqual(_reported)) _failed(e);
             _reported = content;

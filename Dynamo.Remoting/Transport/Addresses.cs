@@ -19,7 +19,7 @@ internal static class Addresses
     {
         if (IPAddress.TryParse(host, out var address)) return [address];
         var family = settings.DnsUseIpv6 ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
-        var found = await Dns.GetHostAddressesAsync(host, cancellation);
+        var found = await NameLookups.Default.ResolveAsync(host, cancellation);
         var usable = settings.EnforceIpFamily ? found.Where(a => a.AddressFamily == family) : found.OrderBy(a => a.AddressFamily == family ? 0 : 1);
         IPAddress[] addresses = [.. usable];
         return addresses.Length > 0 ? addresses : throw new SocketException((int)SocketError.HostNotFound);

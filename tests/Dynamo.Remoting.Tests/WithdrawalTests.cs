@@ -79,11 +79,4 @@ public sealed class WithdrawalTests : IDisposable
         new(path, parse, _failures.Add, new SecondPerReading());
 
     private string At(string name) => Path.Combine(_folder, name);
-
-    private sealed class SecondPerReading : TimeProvider
-    {
-        private long _now;
-
-        public override long GetTimestamp() => _now += TimestampFrequency;
-    }
 }
