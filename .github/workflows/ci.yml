@@ -11,22 +11,25 @@ jobs:
     # Twice what the gate and the upgrade should take.
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # The rolling upgrade test builds an earlier commit.
           fetch-depth: 0
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
       # For rclone, which comes from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run
       - run: .ci/soak upgrade
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
-          name: worlds
-          path: artifacts/worlds
+          name: logs
+          path: |
+            artifacts/run
+            artifacts/soak
+            artifacts/worlds
           if-no-files-found: ignore
   platforms:
     strategy:
@@ -36,8 +39,8 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
       - run: dotnet test AkkaDynamo.sln -c Release
