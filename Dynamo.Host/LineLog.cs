@@ -1,15 +1,15 @@
+using Dynamo.Actors.Telemetry;
 using Dynamo.Hosting;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Dynamo.Host;
 
-/// <summary>Logs to standard output, one line per event: time, level, and Akka.NET's source and text. An error's stack trace follows, indented.</summary>
-internal sealed class LineLog : ILoggerProvider
+/// <summary>Logs one line per event: time, level, and Akka.NET's source and text. An error's stack trace follows, indented.</summary>
+internal sealed class LineLog(Action<string> writeLine) : ILoggerProvider, ILogger
 {
-    public static void Add(ILoggingBuilder logging)
+    public void AddTo(ILoggingBuilder logging)
     {
-        logging.Services.AddSingleton<ILoggerProvider, LineLog>();
+        logging.AddProvider(this);
         // The level is set in the node's own file: akka.loglevel.
         logging.SetMinimumLevel(LogLevel.Trace);
         // The process itself prints one line in place of what these loggers would write.
@@ -18,34 +18,32 @@ internal sealed class LineLog : ILoggerProvider
         logging.AddFilter("Dynamo.Hosting.NodeService", LogLevel.None);
     }
 
-    public ILogger CreateLogger(string categoryName) => Logger.Instance;
+    public ILogger CreateLogger(string categoryName) => this;
 
     public void Dispose()
     {
     }
 
-    private sealed class Logger : ILogger
+    public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) => logLevel != LogLevel.None;
+
+    public void Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        Write((state as LogEntry)?.Time ?? DateTimeOffset.UtcNow, logLevel, formatter(state, exception), exception);
+
+    public void Write(DateTimeOffset time, LogLevel level, string text, Exception? exception)
     {
-        public static readonly Logger Instance = new();
-
-        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel != LogLevel.None;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-        {
-            var text = PlainText.Of(formatter(state, exception));
-            var cause = exception is null ? "" : $": {exception.GetType().Name}: {PlainText.Of(exception.Message)}";
-            var stack = exception?.StackTrace is { } frames ? $"{Environment.NewLine}{frames}" : "";
-            Console.Out.WriteLine($"{DateTimeOffset.UtcNow:yyyy-MM-dd HH:mm:ss.fff} {Name(logLevel)} {text}{cause}{stack}");
-        }
-
-        private static string Name(LogLevel level) => level switch
-        {
-            LogLevel.Trace or LogLevel.Debug => "DEBUG",
-            LogLevel.Information => "INFO ",
-            LogLevel.Warning => "WARN ",
-            _ => "ERROR",
-        };
+        var cause = exception is null ? "" : $": {exception.GetType().Name}: {PlainText.Of(exception.Message)}";
+        var stack = exception?.StackTrace is { } frames ? $"{Environment.NewLine}{frames}" : "";
+        writeLine($"{time:yyyy-MM-dd HH:mm:ss.fff} {Name(level)} {PlainText.Of(text)}{cause}{stack}");
     }
+
+    private static string Name(LogLevel level) => level switch
+    {
+        LogLevel.Trace or LogLevel.Debug => "DEBUG",
+        LogLevel.Information => "INFO ",
+        LogLevel.Warning => "WARN ",
+        _ => "ERROR",
+    };
 }

@@ -9,19 +9,25 @@ internal sealed partial class LogFile(string path) : TextWriter
     // In the numbers of Linux.
     private const int SetFlags = 4;
     private const int Append = 0x400;
+    private const int NoSpace = 28;
+    private const int QuotaExceeded = 122;
+
+    private const int WindowsDiskFull = unchecked((int)0x80070070);
     private readonly Lock _turn = new();
-    private StreamWriter _file = Open(path);
+
+    // Null: the disk had no room for the file. Each write tries again.
+    private StreamWriter? _file = OpenUnlessFull(path);
 
     public override Encoding Encoding => Encoding.UTF8;
 
     public override void Write(char value)
     {
-        lock (_turn) _file.Write(value);
+        lock (_turn) (_file ??= Open(path)).Write(value);
     }
 
     public override void WriteLine(string? value)
     {
-        lock (_turn) _file.WriteLine(value);
+        lock (_turn) (_file ??= Open(path)).WriteLine(value);
     }
 
     /// <summary>Goes on in the file that has the log's name now, or in a new one. If that fails, it goes on in the one that it has.</summary>
@@ -30,9 +36,21 @@ internal sealed partial class LogFile(string path) : TextWriter
     public void Reopen()
     {
         var next = Open(path);
-        StreamWriter former;
+        StreamWriter? former;
         lock (_turn) (former, _file) = (_file, next);
-        former.Dispose();
+        former?.Dispose();
+    }
+
+    private static StreamWriter? OpenUnlessFull(string path)
+    {
+        try
+        {
+            return Open(path);
+        }
+        catch (IOException e) when (e.HResult is NoSpace or QuotaExceeded or WindowsDiskFull)
+        {
+            return null;
+        }
     }
 
     private static StreamWriter Open(string path)

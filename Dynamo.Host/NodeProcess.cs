@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Hosting;
 using Dynamo.Http;
 using Dynamo.Storage;
@@ -17,7 +18,8 @@ internal static class NodeProcess
     /// <returns>An <see cref="ExitCodes"/>.</returns>
     public static async Task<int> CheckAsync(FileInfo file, bool printsSettings, bool reusesName)
     {
-        if (await LoadAsync(file, reusesName) is not { } config) return ExitCodes.BadConfiguration;
+        var config = await LoadAsync(file, reusesName, reason => Console.Error.WriteLine($"dynamo-host: {reason}"));
+        if (config is null) return ExitCodes.BadConfiguration;
         // Only a warning, because a configuration may be checked on another machine.
         var missed = StorageEngines.WhyStoreIsMissed(config.Settings.Storage);
         foreach (var warning in config.Warnings.Append(missed).OfType<string>())
@@ -31,36 +33,45 @@ internal static class NodeProcess
     /// <returns>An <see cref="ExitCodes"/>.</returns>
     public static async Task<int> RunAsync(FileInfo file, LogFile? log, bool reusesName)
     {
+        using var output = new NodeOutput(log);
+        try
+        {
+            return await RunAsync(file, log, reusesName, output);
+        }
+        catch (Exception e)
+        {
+            output.PrintError(e.Message);
+            return ExitCodes.CouldNotStart;
+        }
+    }
+
+    private static async Task<int> RunAsync(FileInfo file, LogFile? log, bool reusesName, NodeOutput output)
+    {
         // A service starts in the system folder, where a relative data-dir must not end up.
         if (WindowsService.IsCurrent && file.Exists) Environment.CurrentDirectory = file.DirectoryName!;
-        if (await LoadAsync(file, reusesName) is not { } config) return ExitCodes.BadConfiguration;
-        if (reusesName) config = await ReusedName.ApplyAsync(config);
+        if (await LoadAsync(file, reusesName, output.PrintError) is not { } config) return ExitCodes.BadConfiguration;
+        if (reusesName) config = await ReusedName.ApplyAsync(config, output);
         AssemblyPreload.Run();
-        using var host = Build(config, log);
+        using var host = Build(config, log, output);
         try
         {
             await host.StartAsync();
-        }
-        catch (Exception e) when (e is NodeStartException or HttpStartException)
-        {
-            await Console.Error.WriteLineAsync($"dynamo-host: {e.Message}");
-            return ExitCodes.CouldNotStart;
         }
         catch (OperationCanceledException)
         {
             // Stopped before the node was up.
             await host.StopAsync();
-            return await EndAsync(host);
+            return End(host, output);
         }
         var running = host.Services.GetRequiredService<RunningNode>();
         var http = host.Services.GetRequiredService<RunningHttp>().Address is { } address ? $", {address}" : "";
-        await Console.Out.WriteLineAsync($"node {config.Settings.Node.Id} of cluster {config.Settings.Cluster.Name} is up at {running.Address}, engine {running.Engine}{http}");
+        output.Print($"node {config.Settings.Node.Id} of cluster {config.Settings.Cluster.Name} is up at {running.Address}, engine {running.Engine}{http}");
         await host.WaitForShutdownAsync();
-        return await EndAsync(host);
+        return End(host, output);
     }
 
     /// <returns>Null: the configuration is invalid, and the reason is printed.</returns>
-    private static async Task<NodeConfig?> LoadAsync(FileInfo file, bool reusesName)
+    private static async Task<NodeConfig?> LoadAsync(FileInfo file, bool reusesName, Action<string> printError)
     {
         var isInput = file.ToString() == "-";
         var name = isInput ? "standard input" : file.ToString();
@@ -72,7 +83,7 @@ internal static class NodeProcess
         }
         catch (BadConfigException e)
         {
-            await Console.Error.WriteLineAsync($"dynamo-host: {e.Message}");
+            printError(e.Message);
             return null;
         }
     }
@@ -92,35 +103,38 @@ internal static class NodeProcess
         }
     }
 
-    private static IHost Build(NodeConfig config, LogFile? log)
+    private static IHost Build(NodeConfig config, LogFile? log, NodeOutput output)
     {
         // The node's own file is the only configuration: no appsettings.json, no environment.
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
-        LineLog.Add(builder.Logging);
+        output.Log.AddTo(builder.Logging);
         builder.Services
+            .AddSingleton(output.Queue)
             .Configure<HostOptions>(options => options.ShutdownTimeout = config.Settings.Request.Timeout + TimeToEnd)
             .AddSingleton<IHostLifetime>(services => WindowsService.IsCurrent ? WindowsService.Lifetime(services)
-                : new SignalLifetime(services.GetRequiredService<IHostApplicationLifetime>(), services.GetRequiredService<ILogger<SignalLifetime>>(), log))
+                : new SignalLifetime(
+                    services.GetRequiredService<IHostApplicationLifetime>(),
+                    services.GetRequiredService<NodeLoggers>().CreateLogger<SignalLifetime>(), log))
             .AddHostedService(_ => new MallocTrimmer(config.Settings.Storage.MemoryBytes))
             .AddDynamoNode(config)
             .AddDynamoHttp(config.Settings);
         return builder.Build();
     }
 
-    private static async Task<int> EndAsync(IHost host)
+    private static int End(IHost host, NodeOutput output)
     {
         var running = host.Services.GetRequiredService<RunningNode>();
         if (running.Failed is { } failed)
         {
-            await Console.Error.WriteLineAsync($"dynamo-host: {failed.Words}");
+            output.PrintError(failed.Words);
             return ExitCodes.Failed;
         }
         if (running.Gone is { IsExpelled: true } expelled)
         {
-            await Console.Error.WriteLineAsync($"dynamo-host: {expelled.Words}");
+            output.PrintError(expelled.Words);
             return ExitCodes.Expelled;
         }
-        await Console.Out.WriteLineAsync(running.Gone?.Words ?? $"node {running.Config.Settings.Node.Id} has stopped");
+        output.Print(running.Gone?.Words ?? $"node {running.Config.Settings.Node.Id} has stopped", LogLineKind.Exit);
         return ExitCodes.Stopped;
     }
 }

@@ -20,10 +20,7 @@ command.SetAction(async (parsed, _) =>
 {
     if (parsed.GetValue(check) || parsed.GetValue(print))
         return await NodeProcess.CheckAsync(parsed.GetValue(config)!, parsed.GetValue(print), parsed.GetValue(reuseName));
-    if (parsed.GetValue(log) is not { } file) return await NodeProcess.RunAsync(parsed.GetValue(config)!, log: null, parsed.GetValue(reuseName));
-    var lines = new LogFile(file.FullName);
-    Console.SetOut(lines);
-    Console.SetError(lines);
+    var lines = parsed.GetValue(log) is { } file ? new LogFile(file.FullName) : null;
     return await NodeProcess.RunAsync(parsed.GetValue(config)!, lines, parsed.GetValue(reuseName));
 });
 

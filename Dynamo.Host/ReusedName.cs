@@ -28,7 +28,7 @@ internal static class ReusedName
             + $"but --reuse-name allows {MaxLength}, to leave room for a suffix");
     }
 
-    public static async Task<NodeConfig> ApplyAsync(NodeConfig config)
+    public static async Task<NodeConfig> ApplyAsync(NodeConfig config, NodeOutput output)
     {
         var (settings, name) = (config.Settings, config.Settings.Node.Id);
         var (folder, isDurable) = (settings.Storage.Sqlite.DataDir, settings.Storage.Engine != "memory");
@@ -41,14 +41,14 @@ internal static class ReusedName
         }
         else
         {
-            name = (await AskSeedsAsync(config)).UsableName(name);
+            name = (await AskSeedsAsync(config, output)).UsableName(name);
             if (isDurable) Save(file, name);
         }
         return config with { Settings = settings with { Node = settings.Node with { Id = name } } };
     }
 
     // A founder asks once, since there may be no cluster yet. Any other node is of no use until a seed responds.
-    private static async Task<ClusterState> AskSeedsAsync(NodeConfig config)
+    private static async Task<ClusterState> AskSeedsAsync(NodeConfig config, NodeOutput output)
     {
         var cluster = config.Settings.Cluster;
         if (cluster.Seeds.IsEmpty) return ClusterState.Empty;
@@ -63,7 +63,7 @@ internal static class ReusedName
                 var states = await Task.WhenAll(cluster.Seeds.Select(seed => AskAsync(system, seed)));
                 var state = states.Aggregate((a, b) => a.Merge(b));
                 if (!state.Members.IsEmpty || cluster.Founders.Contains(config.Settings.Node.Id)) return state;
-                if (round == 1) await Console.Out.WriteLineAsync($"waiting for a seed: {string.Join(", ", cluster.Seeds)}");
+                if (round == 1) output.Print($"waiting for a seed: {string.Join(", ", cluster.Seeds)}");
             }
         }
         finally

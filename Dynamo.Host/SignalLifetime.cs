@@ -23,8 +23,8 @@ internal sealed partial class SignalLifetime(IHostApplicationLifetime applicatio
         _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGHUP, log is null ? Stop : Reopen));
         if (OperatingSystem.IsWindows()) _signals.Add(StopPipe.Listen(application.StopApplication));
         var systemd = new SystemdNotifier();
-        _signals.Add(application.ApplicationStarted.Register(() => systemd.Notify(ServiceState.Ready)));
-        _signals.Add(application.ApplicationStopping.Register(() => systemd.Notify(ServiceState.Stopping)));
+        _signals.Add(application.ApplicationStarted.Register(() => Notify(systemd, ServiceState.Ready)));
+        _signals.Add(application.ApplicationStopping.Register(() => Notify(systemd, ServiceState.Stopping)));
         return Task.CompletedTask;
     }
 
@@ -34,6 +34,9 @@ internal sealed partial class SignalLifetime(IHostApplicationLifetime applicatio
     {
         foreach (var signal in _signals) signal.Dispose();
     }
+
+    // The send blocks while systemd does not read its socket.
+    private static void Notify(SystemdNotifier systemd, ServiceState state) => _ = Task.Run(() => systemd.Notify(state));
 
     private static void Ignore(PosixSignalContext context) => context.Cancel = true;
 

@@ -2,11 +2,11 @@ using Akka.Actor;
 using Akka.DependencyInjection;
 using Akka.Hosting;
 using Akka.Hosting.Logging;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Hosting.Telemetry;
 using Dynamo.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Logging;
 
 namespace Dynamo.Hosting;
 
@@ -26,6 +26,7 @@ public static class DynamoNodeServices
     public static IServiceCollection AddDynamoNode(this IServiceCollection services, NodeConfig config)
     {
         services.AddSingleton(new RunningNode(config));
+        NodeLoggers.AddTo(services);
         if (config.Settings.Telemetry.OtlpEndpoint is not null) services.AddHostedService(provider => ActivatorUtilities.CreateInstance<OtlpExport>(provider, config.Settings));
         services.AddKeyedSingleton(NodePaths.SystemName, (provider, _) => CreateSystem(provider, config));
         // AddAkka registers the same services for the program's own system. Those win, whichever call comes first.
@@ -37,10 +38,17 @@ public static class DynamoNodeServices
         return services.AddHostedService<NodeService>();
     }
 
-    private static ActorSystem CreateSystem(IServiceProvider provider, NodeConfig config) => ActorSystem.Create(
-        NodePaths.SystemName,
-        BootstrapSetup.Create()
-            .WithConfig(config.Akka.WithFallback($"akka.loggers = [\"{typeof(AkkaLogger).AssemblyQualifiedName}\"]"))
+    private static ActorSystem CreateSystem(IServiceProvider provider, NodeConfig config)
+    {
+        var loggers = provider.GetRequiredService<NodeLoggers>();
+        var logging = $"""
+            akka.loggers = ["{typeof(AkkaLogger).AssemblyQualifiedName}"]
+            akka.stdout-logger-class = "{typeof(AkkaStartStopLogger).AssemblyQualifiedName}"
+            """;
+        var setup = BootstrapSetup.Create()
+            .WithConfig(config.Akka.WithFallback(logging))
             .And(DependencyResolverSetup.Create(provider))
-            .And(new LoggerFactorySetup(provider.GetRequiredService<ILoggerFactory>())));
+            .And(new LoggerFactorySetup(loggers));
+        return AkkaStartStopLogger.WritingTo(loggers, () => ActorSystem.Create(NodePaths.SystemName, setup));
+    }
 }

@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using Dynamo.Actors.Node;
 using Dynamo.Actors.Settings;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Membership;
 using Dynamo.Hosting.Hocon;
 using Dynamo.Protocol;
@@ -63,7 +64,11 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
                 throw new SettingsException($"DotNetty ignores {ignored}: turn it off, or use the default transport");
             return new NodeConfig(settings, akka)
             {
-                Warnings = [.. review.Warnings, .. DynamoSettings.ObsoleteIn(akka), .. BudgetWarnings(settings.Storage)],
+                Warnings =
+                [
+                    .. review.Warnings, .. InstanceOverrides.Warnings(document.Unresolved), .. DynamoSettings.ObsoleteIn(akka),
+                    .. BudgetWarnings(settings.Storage), .. HostWarnings(settings),
+                ],
             };
         }
         catch (Exception e) when (e is SettingsException or ConfigurationException)
@@ -93,6 +98,13 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
         var mib = storage.MemoryBytes >> 20;
         if (storage.Engine != "memory" && mib < minBoundMiB)
             yield return $"dynamo.memory is {mib} MiB: under load, a node can exceed a budget below {minBoundMiB} MiB";
+    }
+
+    private static IEnumerable<string> HostWarnings(DynamoSettings settings)
+    {
+        if (StatusWarnings.OfMemory(settings) is { } memory) yield return memory;
+        var exportsMetrics = settings.Http.IsEnabled || settings.Telemetry.OtlpEndpoint is not null;
+        if (exportsMetrics && NodeMetrics.WhyNotExported is { } metrics) yield return metrics;
     }
 
     // A node that others cannot reach would join and own partitions all the same, for it can reach them.

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Dynamo.Actors.Links;
+using Dynamo.Actors.Node;
 using Dynamo.Protocol;
 
 namespace Dynamo.Hosting;
@@ -22,7 +23,7 @@ internal static class NodeDrain
                 await Task.Delay(Pause, cancellation);
             }
             while (state.InFlight > 0 && clock.Elapsed < limit);
-            await system.AskFromOutside<PrepareStop>(node, new PrepareStop(), limit, cancellation);
+            await system.AskFromOutside<PrepareStop>(node, new PrepareStop(), limit + StopAnnouncement.MaxDuration, cancellation);
         }
         catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
         {

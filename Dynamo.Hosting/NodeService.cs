@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Dynamo.Actors.Node;
 using Dynamo.Actors.Receptionist;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
@@ -16,14 +17,15 @@ using Microsoft.Extensions.Logging;
 namespace Dynamo.Hosting;
 
 /// <summary>Runs a node in a host. Starting opens the store and the actor system; stopping drains the node, ends the system and closes the store.</summary>
-/// <param name="logger">How the node starts and ends, for which dynamo-host prints lines of its own.</param>
-/// <param name="warnings">What else the operator should know.</param>
 internal sealed class NodeService(
-    IServiceProvider services, IHostApplicationLifetime lifetime, RunningNode running, ILogger<NodeService> logger,
-    ILogger<RunningNode> warnings)
+    IServiceProvider services, IHostApplicationLifetime lifetime, RunningNode running, NodeLoggers loggers)
     : IHostedService, IDisposable, IAsyncDisposable
 {
     private readonly NodeConfig _config = running.Config;
+
+    // How the node starts and ends, for which dynamo-host prints lines of its own.
+    private readonly ILogger _logger = loggers.CreateLogger(typeof(NodeService).FullName!, LogLineKind.Exit);
+    private readonly ILogger _warnings = loggers.CreateLogger<RunningNode>();
     private IStorageEngine? _engine;
     private IActorRef? _node;
 
@@ -44,8 +46,8 @@ internal sealed class NodeService(
             await CloseAsync();
             throw new NodeStartException($"node {_config.Settings.Node.Id} could not start: {Reason(e)}", e);
         }
-        logger.IsUp(_config.Settings.Node.Id, _config.Settings.Cluster.Name, running.Address!.Value, running.Engine!);
-        if (_config.IsOpenToOthers) warnings.IsOpen(NodeConfig.HostKey, _config.Akka.GetString(NodeConfig.HostKey, ""));
+        _logger.IsUp(_config.Settings.Node.Id, _config.Settings.Cluster.Name, running.Address!.Value, running.Engine!);
+        if (_config.IsOpenToOthers) _warnings.IsOpen(NodeConfig.HostKey, _config.Akka.GetString(NodeConfig.HostKey, ""));
     }
 
     public async Task StopAsync(CancellationToken cancellationToken)
@@ -54,9 +56,10 @@ internal sealed class NodeService(
         if (CoordinatedShutdown.Get(system).ShutdownReason is null) await NodeDrain.RunAsync(system, _node, _config.Settings.Request.Timeout, cancellationToken);
         await CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
         await CloseAsync();
-        if (running.Failed is { } failed) logger.HasFailed(failed.Words);
-        else if (running.Gone is { } gone) logger.IsGone(gone.Words);
-        else logger.HasStopped(_config.Settings.Node.Id);
+        if (running.Failed is { } failed) _logger.HasFailed(failed.Words);
+        else if (running.Gone is { } gone) _logger.IsGone(gone.Words);
+        else _logger.HasStopped(_config.Settings.Node.Id);
+        loggers.Flush();
     }
 
     /// <summary>For a host that is disposed without being stopped.</summary>
@@ -72,9 +75,9 @@ internal sealed class NodeService(
         var settings = _config.Settings;
         try
         {
-            foreach (var warning in _config.Warnings) warnings.IsWarned(warning);
+            foreach (var warning in _config.Warnings) _warnings.IsWarned(warning);
             _engine = StorageEngines.Open(
-                settings.Storage, settings.Cluster.Name, settings.Node.Id, Burst.Run, warnings.IsWarned);
+                settings.Storage, settings.Cluster.Name, settings.Node.Id, Burst.Run, _warnings.IsWarned);
         }
         catch (StoreException e)
         {

@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using Dynamo.Actors.Settings;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Http.Access;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -24,6 +25,7 @@ public static class DynamoHttpServices
     {
         var running = new RunningHttp();
         services.AddSingleton(running);
+        NodeLoggers.AddTo(services);
         return settings.Http.IsEnabled ? services.AddHostedService(provider => ActivatorUtilities.CreateInstance<HttpService>(provider, settings, running)) : services;
     }
 }

@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Dynamo.Actors.Access;
 using Dynamo.Actors.Node;
 using Dynamo.Actors.Settings;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
@@ -19,7 +20,7 @@ using Microsoft.Extensions.Logging;
 namespace Dynamo.Http;
 
 /// <summary>Runs HTTP in a host, over a client in the node's own actor system.</summary>
-internal sealed partial class HttpService(DynamoSettings settings, RunningHttp running, IServiceProvider services, ILoggerFactory loggers) : IHostedService, IAsyncDisposable, IDisposable
+internal sealed partial class HttpService(DynamoSettings settings, RunningHttp running, IServiceProvider services, NodeLoggers loggers) : IHostedService, IAsyncDisposable, IDisposable
 {
     private DynamoClient? _client;
     private WebApplication? _app;

@@ -41,7 +41,9 @@ internal static class Relay
     }
 
     // A node that has stopped counts as up until its peers notice its end. A put sent to it would time out in doubt.
-    private static bool MayRespond(ClusterView view, NodeId node) => node == view.Self || !CleanStops.HasStopped(view.State, node);
+    // Below feature level 0.12.0, only the mark of its handoff tells.
+    private static bool MayRespond(ClusterView view, NodeId node) =>
+        node == view.Self || !(StopNotices.IsGiven(view.State, node) || CleanStops.HasStopped(view.State, node));
 
     private static async Task<ClientReply> TryInTurnAsync(
         RequestContext context, ClientCall call, IActorRef[] coordinators, bool staysWithBusy)

@@ -367,6 +367,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
         if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
         state = _newStore.Settle(state);
+        if (!_isDraining) state = StopNotices.Withdraw(state, _self.Id);
         foreach (var reconcile in _reconcilers) state = reconcile(_view, state);
         foreach (var (bucket, _) in _view.State.OpenMoves.Where(open => state.OpenMoveOf(open.Key) is null))
             _log.Info("bucket {0}: the change of N is complete", bucket);
@@ -394,7 +395,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             _isStoreOld = true;
             Context.Parent.Tell(_rollCalls.Verdict(state));
         }
-        else if (_view.State.Equals(state with { Entries = _view.State.Entries }) && _access.Has(state.Entries))
+        else if (_view.State.Equals(state with { Entries = _view.State.Entries }) && _access.Has(state.Entries)
+            && StopNotices.AreEqual(_view.State, state))
         {
             // Each answer to a roll call gets here. The next round publishes the entries.
             _view = _view with { State = state };

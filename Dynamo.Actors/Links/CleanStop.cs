@@ -5,7 +5,10 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Links;
 
-/// <summary>Asks a drained node for a <see cref="CleanStop"/>, after which it stores no write. Returned at the end.</summary>
+/// <summary>
+/// Asks a drained node to announce its stop, and for a <see cref="CleanStop"/>, after which it stores no write. Returned
+/// at the end.
+/// </summary>
 internal sealed record PrepareStop;
 
 /// <summary>

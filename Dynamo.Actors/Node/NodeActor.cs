@@ -79,6 +79,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private readonly StoreDamage _storeDamage;
     private readonly WarningBoard _siblingWarnings = new();
     private readonly LossRecord _losses;
+    private readonly string? _memoryWarning;
     private IActorRef[] _coordinators = [];
     private ViewChanged? _last;
     private ClockMeasured _clock = new(0, IsOff: false);
@@ -100,6 +101,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         _storeFailures = new StoreFailures(_log);
         _storeDamage = new StoreDamage(self.Id, _log);
         _losses = new LossRecord(self.Id, engine, _log);
+        _memoryWarning = StatusWarnings.OfMemory(settings);
         _startedAt = Context.System.Scheduler.MonotonicClock;
     }
 
@@ -175,7 +177,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 if (_last is { } last) _gauges.Take(Status(), last.View, Copies(last.View));
                 break;
             case LinksMeasured links: _gauges.Links = links; break;
-            case PrepareStop: Context.Child(NodePaths.Links).Forward(message); break;
+            case PrepareStop stop: OnPrepareStop(stop); break;
             case ServesHttp serves: _http = serves.Address; break;
             case ChangeState: Context.Child(NodePaths.Gossiper).Forward(message); break;
             case PartitionReceived or HandedAllOff or BucketMoved: Context.Child(NodePaths.Gossiper).Tell(message); break;
@@ -402,6 +404,14 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             .PipeTo(Sender, success: all => new DrainState(drain.IsOn, all.Sum(s => s.InFlight), _engine.Figures.Hints));
     }
 
+    private void OnPrepareStop(PrepareStop stop)
+    {
+        var announcement = new StopAnnouncement(Context.System, Context.Child(NodePaths.Gossiper));
+        var announced = _last is null ? Task.CompletedTask : announcement.RunAsync(_last.View);
+        var handedOff = Context.Child(NodePaths.Links).Ask<PrepareStop>(stop, _settings.Request.Timeout);
+        Task.WhenAll(announced, handedOff).PipeTo(Sender, success: () => stop, failure: _ => stop);
+    }
+
     private Completeness Copies(ClusterView view) => new(view, _settings.Bucket, _engine.Gaps) { Losses = _losses.UpToN };
 
     private NodeStatus Status()
@@ -417,7 +427,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             StatusWarnings.OfSetAside(_self.Id, _engine.SetAside, _last?.View.State, hasLosses: !_losses.UpToN.IsEmpty),
             StatusWarnings.OfPossibleLoss(_last?.View.State),
             StatusWarnings.OfFounders(_last?.View.State), StatusWarnings.OfZones(_last?.View.State, _settings),
-            StatusWarnings.OfPlan(_last?.View),
+            StatusWarnings.OfPlan(_last?.View), _memoryWarning,
             .. _last is null ? [] : LinearizableSwitch.Warnings(_last.View.State),
             .. AccessWarnings.Of(Context.System, _last?.View.State, _settings.Cluster.Name),
         ];

@@ -7,6 +7,7 @@ using Dynamo.Core.Planning;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Storage.Backend;
 
 namespace Dynamo.Actors.Node;
 
@@ -34,6 +35,8 @@ internal static class StatusWarnings
                     + "puts may miss their quorum until the nodes that are down return"
                 : null;
     }
+
+    public static string? OfMemory(DynamoSettings settings) => MachineMemory.Current.WhyTooSmall(settings.Storage.MemoryBytes);
 
     public static string? OfFounders(ClusterState? state) =>
         state?.UnmetOwners.Order().ToArray() is [var first, .. var others]

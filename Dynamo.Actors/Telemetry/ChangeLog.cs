@@ -22,7 +22,8 @@ internal static class ChangeLog
         if (from.HasLocalScope && !sender.Equals(system.DeadLetters)) Write("this process");
         else TransportCommands.Identify(system, from, Write);
 
-        void Write(string? who) => log.Info("{0}: {1}: {2}", who ?? from.ToString(), InWords(change), outcome);
+        void Write(string? who) =>
+            log.Log(LogLevel.InfoLevel, cause: null, new AuditMessage($"{who ?? from.ToString()}: {InWords(change)}: {outcome}"));
     }
 
     private static string InWords(IWireMessage change) => change switch

@@ -17,6 +17,12 @@ public static class NodeMetrics
     /// <summary>Has a series per bucket, and HTTP callers choose the buckets' names. So nodes drop this instrument.</summary>
     internal const string Dropped = Client.Telemetry.DatabaseConventions.OperationDuration;
 
+    /// <summary>Null: OpenTelemetry's SDK is on.</summary>
+    internal static string? WhyNotExported =>
+        bool.TryParse(Environment.GetEnvironmentVariable("OTEL_SDK_DISABLED"), out var isDisabled) && isDisabled
+            ? "OTEL_SDK_DISABLED is true, so /metrics is empty and nothing is exported: unset it for this process"
+            : null;
+
     private static readonly Meter Meter = new(MeterName, ProductVersion.Text);
 
     /// <summary>Time from a request's arrival at its coordinator to the answer, by operation, bucket and outcome.</summary>
@@ -64,6 +70,12 @@ public static class NodeMetrics
     /// <summary>Gossip messages that were refused, by reason.</summary>
     public static readonly EventCounter<Refusal> GossipRefused =
         new(Meter, "dynamo.gossip.refused", "{message}", "Rejected gossip messages.", "reason");
+
+    internal static readonly EventCounter<LogLineKind> DroppedLogLines =
+        new(Meter, "dynamo.log.dropped", "{line}", "Log lines that were dropped because the output failed or stalled.", "kind");
+
+    internal static readonly EventCounter RefusedConnections =
+        new(Meter, "dynamo.http.connections.refused", "{connection}", "HTTP connections that were refused at a limit.");
 
     /// <summary>Second live nodes with a member's name, by name.</summary>
     public static readonly Counter<long> NameConflicts = Meter.CreateCounter<long>("dynamo.members.name_conflicts", "{node}", "Live nodes found with a duplicate name.");

@@ -84,6 +84,9 @@ internal enum EntryTag
 
     /// <summary>Without a name: whether a credential without grants is refused.</summary>
     DefaultAccess = 31,
+
+    /// <summary>By node, a flag, from feature level 0.12.0 on: see <see cref="StopNotices"/>.</summary>
+    Stopping = 32,
 }
 
 /// <summary>A register: the higher version wins, then the greater bytes.</summary>

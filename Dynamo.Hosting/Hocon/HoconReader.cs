@@ -5,7 +5,8 @@ namespace Dynamo.Hosting.Hocon;
 
 /// <summary>A resolved configuration.</summary>
 /// <param name="Variables">See <see cref="HoconResolver.Variables"/>.</param>
-internal sealed record HoconDocument(Section Root, IReadOnlySet<string> Variables)
+/// <param name="Unresolved">As it was parsed, with its includes.</param>
+internal sealed record HoconDocument(Section Root, IReadOnlySet<string> Variables, Section Unresolved)
 {
     /// <summary>Hands the values to Akka.NET's parser in the subset of HOCON that it reads correctly.</summary>
     public Config ToConfig() => ConfigurationFactory.ParseString(Render(Root));
@@ -43,7 +44,7 @@ internal sealed class HoconReader
     private static HoconDocument Resolve(Section root)
     {
         var resolver = new HoconResolver(root, Environment.GetEnvironmentVariable);
-        return new HoconDocument(resolver.Resolve(), resolver.Variables);
+        return new HoconDocument(resolver.Resolve(), resolver.Variables, root);
     }
 
     private Section Parse(string text, string name, string folder, string[] scope) =>

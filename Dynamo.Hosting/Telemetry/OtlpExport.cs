@@ -11,7 +11,7 @@ using OpenTelemetry.Trace;
 namespace Dynamo.Hosting.Telemetry;
 
 /// <summary>Sends the node's metrics and traces to an OpenTelemetry collector (<c>dynamo.telemetry</c>).</summary>
-internal sealed class OtlpExport(DynamoSettings settings, ILogger<OtlpExport> logger) : IHostedLifecycleService, IDisposable
+internal sealed class OtlpExport(DynamoSettings settings, NodeLoggers loggers) : IHostedLifecycleService, IDisposable
 {
     // A collector that answers has what was counted long before the node has stopped.
     private static readonly TimeSpan FlushLimit = TimeSpan.FromSeconds(1);
@@ -23,7 +23,7 @@ internal sealed class OtlpExport(DynamoSettings settings, ILogger<OtlpExport> lo
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        _parts.Add(new ExportFailures(logger, settings.Telemetry.OtlpEndpoint!));
+        _parts.Add(new ExportFailures(loggers.CreateLogger<OtlpExport>(), settings.Telemetry.OtlpEndpoint!));
         var meters = Sdk.CreateMeterProviderBuilder().ConfigureResource(Describe).AddMeter(NodeMetrics.Meters)
             .AddView(NodeMetrics.Dropped, MetricStreamConfiguration.Drop);
         _parts.Add(_metrics = meters.AddOtlpExporter((otlp, reader) =>
@@ -50,15 +50,21 @@ internal sealed class OtlpExport(DynamoSettings settings, ILogger<OtlpExport> lo
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         await Task.WhenAny(_flush, Task.Delay(FlushLimit, cancellationToken));
-        await Task.Run(Dispose, cancellationToken);
+        // The exporters would wait five seconds each for a collector that never responds.
+        var parts = TakeParts();
+        var closing = Task.Run(() => Array.ForEach(parts, part => part.Dispose()), CancellationToken.None);
+        await Task.WhenAny(closing, Task.Delay(FlushLimit, cancellationToken));
     }
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public void Dispose()
+    public void Dispose() => Array.ForEach(TakeParts(), part => part.Dispose());
+
+    private IDisposable[] TakeParts()
     {
-        foreach (var part in _parts) part.Dispose();
+        IDisposable[] parts = [.. _parts];
         _parts.Clear();
+        return parts;
     }
 
     private void Describe(ResourceBuilder resource) => resource.AddService("dynamo", serviceVersion: ProductVersion.Text, serviceInstanceId: settings.Node.Id.Name);

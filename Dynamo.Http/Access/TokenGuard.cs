@@ -8,7 +8,8 @@ namespace Dynamo.Http.Access;
 
 /// <summary>Lets requests pass by their token, and logs who changes the cluster and who is refused.</summary>
 /// <param name="tokens">Null: nobody is asked for one.</param>
-internal sealed partial class TokenGuard(Func<TokenList>? tokens, TimeProvider time, ILogger<TokenGuard> logger)
+/// <param name="audit">Gets the changes of the cluster.</param>
+internal sealed partial class TokenGuard(Func<TokenList>? tokens, TimeProvider time, ILogger<TokenGuard> logger, ILogger audit)
 {
     private const string Bearer = "Bearer ";
     private const string Basic = "Basic ";
@@ -63,7 +64,7 @@ internal sealed partial class TokenGuard(Func<TokenList>? tokens, TimeProvider t
     private void LogChange(HttpContext http, string user, int status)
     {
         if (http.Request.Path.StartsWithSegments("/admin", Routed) && !HttpMethods.IsGet(http.Request.Method) && !HttpMethods.IsHead(http.Request.Method))
-            Changed(logger, user, http.Connection.RemoteIpAddress, http.Request.Method, http.Request.Path, status);
+            Changed(audit, user, http.Connection.RemoteIpAddress, http.Request.Method, http.Request.Path, status);
     }
 
     /// <returns>The token's name.</returns>

@@ -23,12 +23,19 @@ internal static class MetricsRoutes
 
     public static IEnumerable<Route> All(WebApplication app) =>
     [
-        new("GET", "/metrics", "getMetrics", "metrics", "The node's metrics in Prometheus' text format", Handler(app))
+        new("GET", "/metrics", "getMetrics", "metrics", "The node's metrics in Prometheus' text format", Explained() ?? Handler(app))
         {
             Description = "docs/reference/metrics.md says what each one means.",
             Answers = [new(200, "The metrics.", null, MediaTypes.Text)],
         },
     ];
+
+    // A comment is a valid scrape.
+    private static RequestDelegate? Explained() => NodeMetrics.WhyNotExported is not { } reason ? null : http =>
+    {
+        http.Response.ContentType = MediaTypes.Text;
+        return http.Response.WriteAsync($"# {reason}\n", http.RequestAborted);
+    };
 
     private static RequestDelegate Handler(IEndpointRouteBuilder app) => app.CreateApplicationBuilder()
         .UseOpenTelemetryPrometheusScrapingEndpoint(app.ServiceProvider.GetRequiredService<MeterProvider>(), _ => true, path: null, configureBranchedPipeline: null, optionsName: null)

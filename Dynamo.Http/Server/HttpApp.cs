@@ -2,6 +2,7 @@ using System.Net;
 using Akka.Actor;
 using Dynamo.Actors.Access;
 using Dynamo.Actors.Settings;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Http.Access;
 using Dynamo.Http.Admin;
 using Dynamo.Http.Answers;
@@ -38,34 +39,31 @@ internal static class HttpApp
     private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(10);
 
     /// <exception cref="Akka.Configuration.ConfigurationException">The tokens or the certificate cannot be read.</exception>
-    public static WebApplication Build(NodeAccess node, DynamoSettings settings, ActorSystem system, ILoggerFactory loggers)
+    public static WebApplication Build(NodeAccess node, DynamoSettings settings, ActorSystem system, NodeLoggers loggers)
     {
         var budget = InFlightBudget.Of(system);
         var address = IPAddress.Parse(settings.Http.Hostname);
         var door = new Door(settings.Http, loggers.CreateLogger<Door>());
         if (door.Tokens is { } tokens) AccessControl.Of(system).Tokens = () => tokens().Admins;
         var memory = new MemoryGuard(budget, settings.Request.Timeout);
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        // The default root is the working folder, which the node's user may be unable to reach.
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Limits.MaxConcurrentConnections = settings.Http.MaxConnections;
             kestrel.Limits.MaxRequestLineSize = MaxLineBytes;
             kestrel.Limits.MaxRequestHeadersTotalSize = MaxHeaderBytes;
             // Bodies are limited where they are read, with an error that names the limit.
             kestrel.Limits.MaxRequestBodySize = null;
             kestrel.Limits.RequestHeadersTimeout = HeadersTimeout;
             memory.SetWindows(kestrel.Limits.Http2);
-            kestrel.Listen(address, settings.Http.Port, listening =>
-            {
-                listening.Use(new ConnectionShares(settings.Http.MaxConnections).Guarding);
-                door.Open(listening);
-            });
+            kestrel.Listen(address, settings.Http.Port, door.Open);
         });
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.Services
-            .AddSingleton(loggers)
+            .AddSingleton<ILoggerFactory>(loggers)
             .AddSingleton<IHostLifetime, NoLifetime>()
+            .AddSingleton(new ConnectionLimit(settings.Http.MaxConnections, TimeProvider.System, loggers.CreateLogger<ConnectionLimit>()))
             .Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory, ReservingTransport>())
             .Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = MemoryGuard.SocketBufferBytes)
             .AddRouting()
@@ -89,13 +87,15 @@ internal static class HttpApp
             return next(http);
         });
         app.UseMiddleware<ErrorAnswers>();
+        app.Use(ProbeConnection.Guarding);
         app.Use(next => BrowserGuard.Guarding(next, isLoopback));
         app.Use(next => http =>
         {
             PathNames.Take(http);
             return next(http);
         });
-        app.Use(new TokenGuard(door.Tokens, TimeProvider.System, loggers.CreateLogger<TokenGuard>()).Guarding);
+        var audit = loggers.CreateLogger(typeof(TokenGuard).FullName!, LogLineKind.Audit);
+        app.Use(new TokenGuard(door.Tokens, TimeProvider.System, loggers.CreateLogger<TokenGuard>(), audit).Guarding);
         app.Use(memory.Guarding);
         app.UsePage();
         app.UseRouting();

@@ -10,10 +10,11 @@ using Microsoft.Extensions.Options;
 namespace Dynamo.Http.Server;
 
 /// <summary>
-/// Kestrel's socket transport with a <see cref="DescriptorReserve"/>. Middleware would be too late: Kestrel can accept
-/// a whole burst of connections before it runs.
+/// Kestrel's socket transport with a <see cref="ConnectionLimit"/> and a <see cref="DescriptorReserve"/>. Middleware would
+/// be too late: Kestrel can accept a whole burst of connections before it runs.
 /// </summary>
-internal sealed partial class ReservingTransport(IOptions<SocketTransportOptions> options, ILoggerFactory loggers)
+internal sealed partial class ReservingTransport(
+    IOptions<SocketTransportOptions> options, ILoggerFactory loggers, ConnectionLimit limit)
     : IConnectionListenerFactory
 {
     public async ValueTask<IConnectionListener> BindAsync(
@@ -21,13 +22,14 @@ internal sealed partial class ReservingTransport(IOptions<SocketTransportOptions
     {
         var logger = loggers.CreateLogger<ReservingTransport>();
         var sockets = await new SocketTransportFactory(options, loggers).BindAsync(endpoint, cancellationToken);
-        return new Listener(sockets, new DescriptorReserve(sockets.EndPoint, warning => Warn(logger, warning)));
+        return new Listener(sockets, new DescriptorReserve(sockets.EndPoint, warning => Warn(logger, warning)), limit);
     }
 
     [LoggerMessage(5, LogLevel.Warning, "{Warning}")]
     private static partial void Warn(ILogger logger, string warning);
 
-    private sealed class Listener(IConnectionListener sockets, DescriptorReserve reserve) : IConnectionListener
+    private sealed class Listener(IConnectionListener sockets, DescriptorReserve reserve, ConnectionLimit limit)
+        : IConnectionListener
     {
         public EndPoint EndPoint => sockets.EndPoint;
 
@@ -36,7 +38,7 @@ internal sealed partial class ReservingTransport(IOptions<SocketTransportOptions
             while (await sockets.AcceptAsync(cancellationToken) is { } connection)
             {
                 var socket = connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket;
-                if (reserve.Admits(socket)) return connection;
+                if (limit.Admits(connection, hasDescriptors: reserve.Admits(socket))) return connection;
                 await connection.DisposeAsync();
             }
             return null;

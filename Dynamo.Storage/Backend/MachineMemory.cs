@@ -21,6 +21,17 @@ internal readonly record struct MachineMemory(long Bytes, bool IsLimit)
     /// <summary>For each node of `dynamo up`.</summary>
     public long ForOneOf(int nodes) => Share(ForServer, nodes);
 
+    /// <param name="budget">dynamo.memory, in bytes.</param>
+    /// <returns>A warning; null: the budget fits.</returns>
+    public string? WhyTooSmall(long budget)
+    {
+        // A limit that is derived from the heap's may be rounded down.
+        if (budget - Bytes < 1 << 20) return null;
+        var available = IsLimit ? "the process is limited to" : "the machine has";
+        return $"dynamo.memory is {budget >> 20} MiB, but {available} {Bytes >> 20} MiB, so the node can run out of memory: "
+            + "lower dynamo.memory, or set it to auto";
+    }
+
     // Dividing never takes a node below the 128 MiB that it needs to start.
     private static long Share(long bytes, int parts) => Math.Max(bytes / parts, Math.Min(bytes, 128 << 20));
 }

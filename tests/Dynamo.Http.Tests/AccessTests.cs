@@ -98,7 +98,7 @@ public sealed class AccessTests : IAsyncLifetime
     public async Task A_change_that_failed_is_logged()
     {
         var log = new LinesOf<TokenGuard>();
-        var guarded = new TokenGuard(tokens: null, TimeProvider.System, log).Guarding(_ => throw new ProblemException(409, "it did not reach all nodes"));
+        var guarded = new TokenGuard(tokens: null, TimeProvider.System, log, log).Guarding(_ => throw new ProblemException(409, "it did not reach all nodes"));
         var http = new DefaultHttpContext { Request = { Method = "POST", Path = "/admin/commit" } };
         await Assert.ThrowsAsync<ProblemException>(() => guarded(http));
         Assert.EndsWith("POST /admin/commit: 409", Assert.Single(log), StringComparison.Ordinal);
@@ -109,7 +109,7 @@ public sealed class AccessTests : IAsyncLifetime
     {
         var (log, clock) = (new LinesOf<TokenGuard>(), new Clock());
         var tokens = TokenList.Parse([Line("client", "never", "app"), Line("admin", "2020-01-01", "old")]);
-        var guarded = new TokenGuard(() => tokens, clock, log).Guarding(_ => Task.CompletedTask);
+        var guarded = new TokenGuard(() => tokens, clock, log, log).Guarding(_ => Task.CompletedTask);
         for (var i = 0; i < 30; i++) await RefuseAsync("10.0.0.9", "GET", "/admin/status\n", "guess");
         await RefuseAsync("10.0.0.5", "GET", "/buckets", "old");
         clock.Now += TimeSpan.FromMinutes(1);

@@ -57,6 +57,7 @@ internal static class Courses
         ["BulkHidesDoubts"] = new(Rule.BulkOrder, Three, BulkCourse.RemoveBesidePausedNode),
         ["CallersShareOneQueue"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodSharedClient),
         ["BucketsShareOneLimit"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodCoordinators),
+        ["StopsUnannounced"] = new(Rule.Available, StopCourses.Options, StopCourses.StopBesideDeadMember),
         ["BothPlansWin"] = new(Rule.Convergence, Five, CommitRivalPlans),
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
         ["BucketsInUseFenced"] = new(Rule.Available, FenceCourses.Options, FenceCourses.MergeIntoBucketInUse),

@@ -11,6 +11,13 @@ namespace Dynamo.Storage.Tests;
 public sealed class BudgetTests
 {
     [Theory]
+    [InlineData(4096, 512, true, "dynamo.memory is 4096 MiB, but the process is limited to 512 MiB")]
+    [InlineData(4096, 3900, false, "dynamo.memory is 4096 MiB, but the machine has 3900 MiB")]
+    [InlineData(512, 512, true, null)]
+    public void A_budget_above_the_machine_is_warned_of(long budgetMiB, long machineMiB, bool isLimit, string? warning) =>
+        Assert.Equal(warning, new MachineMemory(machineMiB << 20, isLimit).WhyTooSmall(budgetMiB << 20)?.Split(", so")[0]);
+
+    [Theory]
     [InlineData(24576, false, 12288, 4096, 1024)]
     [InlineData(1536, false, 768, 256, 768)]
     [InlineData(6144, true, 6144, 2048, 1024)]

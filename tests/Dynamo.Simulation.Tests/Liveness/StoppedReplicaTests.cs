@@ -1,5 +1,4 @@
-using Akka.Actor;
-using Dynamo.Actors.Links;
+using Dynamo.Core.Membership;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -7,24 +6,42 @@ namespace Dynamo.Simulation.Tests.Liveness;
 
 public sealed class StoppedReplicaTests
 {
-    // The peers still believe that the node is up, and it is the first replica of about a third of the keys.
+    private static readonly Scenario WithRegisters = Scenario.Usual with { HasRegisters = true };
+
+    // Below feature level 0.12.0, the mark of the handoff announces the stop.
     [Theory]
-    [InlineData(Workload.Plain)]
-    [InlineData(Workload.Registers)]
-    public void No_conditional_put_fails_just_after_a_clean_stop(string bucket) => OwnThread.Run(() =>
+    [InlineData(Workload.Plain, false)]
+    [InlineData(Workload.Registers, false)]
+    [InlineData(Workload.Plain, true)]
+    public void No_conditional_put_fails_just_after_a_clean_stop(string bucket, bool holdsLevel) => OwnThread.Run(() =>
     {
-        using var run = new ScriptedRun(Scenario.Usual with { HasRegisters = true }, new(Nodes: 3));
-        var (node, timeout) = (run.Nodes[0], TimeSpan.FromSeconds(5));
-        run.Put(new Key(bucket, "first"));
-        run.Await(run.Cluster.Admin("stopper").DrainAsync(node.Address, isOn: true, timeout));
-        node.Root.Tell(new PrepareStop(), ActorRefs.NoSender);
-        run.Pass(3);
-        // A real node falls silent before its connections close.
-        node.Process.Pause();
+        using var run = new ScriptedRun(WithRegisters, new(Nodes: 3) { HoldsLevel = holdsLevel });
 
-        var puts = run.Send(Enumerable.Range(0, 16).Select(i => new Operation(Verb.PutIfAbsent, new(bucket, $"k{i}"))));
+        Assert.Empty(StopCourses.StopAndPut(run, bucket, isOwed: _ => true));
+        Assert.Equal(!holdsLevel, StopNotices.IsGiven(run.Nodes[1].FullState, run.Nodes[0].Id));
+    });
 
-        Assert.All(puts, put => Assert.True(put.IsOk, $"{put}"));
-        Assert.Empty(run.Check());
+    [Fact]
+    public void No_linearizable_put_fails_after_a_clean_stop_beside_a_dead_member() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(WithRegisters, StopCourses.Options);
+
+        Assert.Empty(StopCourses.StopBesideDeadMember(run, Workload.Registers));
+    });
+
+    [Fact]
+    public void A_node_that_runs_again_withdraws_its_notice() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        var (node, peer) = (run.Nodes[0], run.Nodes[1]);
+        run.Cluster.Stop(node, () => { });
+        run.Pass(4);
+        Assert.True(StopNotices.IsGiven(peer.FullState, node.Id));
+
+        // This life knows nothing of the notice.
+        node.Disk.Wipe();
+        run.Start(node);
+
+        Assert.False(StopNotices.IsGiven(peer.FullState, node.Id));
     });
 }

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Dynamo.Actors.Links;
+using Dynamo.Protocol;
 
 namespace Dynamo.Simulation.Tests.World;
 
 /// <summary>
-/// Stops a node after its handoff, and reports when it has ended. (Akka.NET's <c>GracefulStop</c> continues on the
+/// Stops a node after its drain and handoff, and reports when it has ended. (Akka.NET's <c>GracefulStop</c> continues on the
 /// thread pool.)
 /// </summary>
 internal sealed class EndWatcher(IActorRef target, Action ended) : UntypedActor
@@ -14,6 +15,7 @@ internal sealed class EndWatcher(IActorRef target, Action ended) : UntypedActor
     protected override void PreStart()
     {
         Context.Watch(target);
+        target.Tell(new DrainRequest(IsOn: true));
         target.Tell(new PrepareStop());
         Context.SetReceiveTimeout(TimeSpan.FromSeconds(3));
     }

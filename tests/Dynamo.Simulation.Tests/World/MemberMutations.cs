@@ -26,6 +26,7 @@ internal static class MemberMutations
                 difference.Entries, (entries, cause) => entries.WithFlag(EntryTag.PossibleLoss, cause.Name, isOn: false)),
         },
         WireMutation.RecoveriesNotSpread => difference with { Entries = difference.Entries.Without(EntryTag.Recovering) },
+        WireMutation.StopsUnannounced => difference with { Entries = difference.Entries.Without(EntryTag.Stopping) },
         _ => difference,
     };
 

@@ -344,6 +344,9 @@ public enum WireMutation
     /// <summary>A removal ignores the plan that it overtakes, as below feature level 0.11.0.</summary>
     RemovalsDiscardMoves,
 
+    /// <summary>The notice of a stopping node does not reach its peers.</summary>
+    StopsUnannounced,
+
     /// <summary>A backup skips the stores that have nothing but tombstones.</summary>
     BackupsSkipTombstones,
 

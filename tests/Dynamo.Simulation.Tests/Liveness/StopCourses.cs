@@ -1,0 +1,44 @@
+using Akka.Actor;
+using Dynamo.Actors.Links;
+using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Simulation.Tests.Liveness;
+
+/// <summary>Conditional puts just after a clean stop, while the peers still believe that the node is up.</summary>
+internal static class StopCourses
+{
+    public static readonly SimOptions Options = new(Nodes: 5);
+
+    /// <summary>The dead member keeps the stopping node from proving its handoff.</summary>
+    public static IEnumerable<Violation> StopBesideDeadMember(ScriptedRun run) => StopBesideDeadMember(run, Workload.Plain);
+
+    public static IEnumerable<Violation> StopBesideDeadMember(ScriptedRun run, string bucket)
+    {
+        run.Kill(run.Nodes[^1]);
+        return StopAndPut(run, bucket, isOwed: primaries => !primaries.Contains(run.Nodes[^1]));
+    }
+
+    /// <param name="isOwed">Whether the other nodes can serve a key with these primaries.</param>
+    public static IEnumerable<Violation> StopAndPut(ScriptedRun run, string bucket, Func<SimNode[], bool> isOwed)
+    {
+        var node = run.Nodes[0];
+        Key[] keys =
+        [
+            .. Enumerable.Range(0, 1000).Select(i => new Key(bucket, $"k{i}"))
+                .Where(key => run.Cluster.PrimariesOf(key.Stored) is var primaries && primaries[0] == node && isOwed(primaries))
+                .Take(8),
+        ];
+        Assert.NotEmpty(keys);
+        run.Put(new Key(bucket, "first"));
+        run.Await(run.Cluster.Admin("stopper").DrainAsync(node.Address, isOn: true, TimeSpan.FromSeconds(5)));
+        node.Root.Tell(new PrepareStop(), ActorRefs.NoSender);
+        run.Pass(3);
+        // A real node falls silent before its connections close.
+        node.Process.Pause();
+
+        var puts = run.Send(keys.Select(key => new Operation(Verb.PutIfAbsent, key)));
+
+        return [.. puts.Where(put => !put.IsOk).Select(put => new Violation(Rule.Available, $"{put}")), .. run.Check()];
+    }
+}
