@@ -8,6 +8,8 @@ namespace Dynamo.Cluster.Tests;
 /// <summary>One node in a process of the built dynamo-host, with a folder of its own; it ends with the test.</summary>
 public sealed class HostProcess : IDisposable
 {
+    public const string StandardOutput = "/proc/self/fd/1";
+    private const string ErrorPrefix = "dynamo-host: ";
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
     private readonly string _folder = Directory.CreateTempSubdirectory("dynamo-host-test-").FullName;
     private Process? _process;
@@ -15,6 +17,8 @@ public sealed class HostProcess : IDisposable
     private Channel<string> _lines = Channel.CreateUnbounded<string>();
     private Task<string> _output = Task.FromResult("");
     private Task<string> _errors = Task.FromResult("");
+    private volatile Task _reading = Task.CompletedTask;
+    private string[] _logOption = [];
 
     public string Address { get; } = $"127.0.0.1:{Cli.FreePorts(1)}";
 
@@ -63,7 +67,7 @@ public sealed class HostProcess : IDisposable
             if (said is not null) OnLine?.Invoke(said);
         }
         while (said?.Contains(" is up at ", StringComparison.Ordinal) == false);
-        if (said is null) return await _process.StandardError.ReadToEndAsync(limit.Token);
+        if (said is null) return await _process.StandardError.ReadToEndAsync(limit.Token) + LoggedErrors(_early);
         _output = CollectAsync(_process.StandardOutput, _lines.Writer);
         _errors = _process.StandardError.ReadToEndAsync(CancellationToken.None);
         return null;
@@ -80,6 +84,24 @@ public sealed class HostProcess : IDisposable
         Assert.Fail($"no line with '{text}': {await EndAsync()}");
     }
 
+    /// <summary>Gives the node a --log, which is a symbolic link. A running node follows it after SIGHUP.</summary>
+    public void LinkLogTo(string target)
+    {
+        var link = At("node.log");
+        File.Delete(link);
+        File.CreateSymbolicLink(link, target);
+        _logOption = ["--log", link];
+    }
+
+    /// <summary>Stops reading the standard output after the next line.</summary>
+    /// <returns>What resumes it.</returns>
+    public Action PauseOutput()
+    {
+        var resumed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _reading = resumed.Task;
+        return resumed.SetResult;
+    }
+
     /// <summary>Kills a started node; returns its output.</summary>
     public Task<Outcome> KilledAsync()
     {
@@ -92,7 +114,8 @@ public sealed class HostProcess : IDisposable
     {
         using var limit = new CancellationTokenSource(Limit);
         await _process!.WaitForExitAsync(limit.Token);
-        return new Outcome(_process.ExitCode, _early + await _output, await _errors);
+        var output = _early + await _output;
+        return new Outcome(_process.ExitCode, output, await _errors + LoggedErrors(output));
     }
 
     /// <summary>Starts a node that is expected to end by itself.</summary>
@@ -139,11 +162,17 @@ public sealed class HostProcess : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
+    // With --log, the errors are among the other lines.
+    private string LoggedErrors(string output) => _logOption.Length == 0 ? ""
+        : string.Join('\n', output.Split('\n').Where(line => line.StartsWith(ErrorPrefix, StringComparison.Ordinal)));
+
     private async Task<string> CollectAsync(StreamReader from, ChannelWriter<string> lines)
     {
         var all = new StringBuilder();
         while (await from.ReadLineAsync() is { } line)
         {
+            await _reading;
+            if (line.Length == 0) continue;
             all.AppendLine(line);
             lines.TryWrite(line);
             OnLine?.Invoke(line);
@@ -162,7 +191,7 @@ public sealed class HostProcess : IDisposable
             """);
         // A write beyond the file size limit must fail, not kill the process.
         string[] command = OperatingSystem.IsWindows() ? [Program] : ["sh", "-c", "trap '' XFSZ; exec \"$0\" \"$@\"", Program];
-        var info = new ProcessStartInfo(command[0], [.. command[1..], "--config", At("node.conf")])
+        var info = new ProcessStartInfo(command[0], [.. command[1..], "--config", At("node.conf"), .. _logOption])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

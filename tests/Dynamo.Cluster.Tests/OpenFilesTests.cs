@@ -7,7 +7,7 @@ namespace Dynamo.Cluster.Tests;
 [Collection(Crowd.Nodes)]
 public sealed class OpenFilesTests : IDisposable
 {
-    private const int MaxFiles = 600;
+    private const int MaxFiles = 800;
     private readonly Cli _shell = new();
     private readonly HostProcess _node = new();
     private readonly List<TcpClient> _idle = [];

@@ -12,6 +12,9 @@ internal sealed record FaultKind(string Name, Func<WiredCluster, WiredNode, Rand
     // A fault that shows no effect within this time fails the run.
     private static readonly TimeSpan ProofLimit = TimeSpan.FromMinutes(1);
 
+    /// <summary>False: the fault excuses no failed request.</summary>
+    public bool FailsRequests { get; init; } = true;
+
     public static IReadOnlyList<FaultKind> All { get; } =
     [
         new("kill", (_, node, _) =>
@@ -56,6 +59,8 @@ internal sealed record FaultKind(string Name, Func<WiredCluster, WiredNode, Rand
             Assert.True(new DriveInfo(node.DataDir).AvailableFreeSpace < 1 << 20, $"the disk of {node.Name} is not full");
             return Cured(node.Disk.Free);
         }, SmallDisk.WhyNot),
+        new("unread-output", (_, node, _) => OutputFaults.StopReadingAsync(node.Host, node.HttpPort)) { FailsRequests = false },
+        new("full-log-disk", (_, node, _) => OutputFaults.FillLogDiskAsync(node.Host, node.HttpPort)) { FailsRequests = false },
         new("clock-step", async (_, node, random) =>
         {
             var lead = TimeSpan.FromSeconds(random.Next(-600, 600));

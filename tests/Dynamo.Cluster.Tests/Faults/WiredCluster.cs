@@ -103,12 +103,15 @@ internal sealed class WiredNode : IDisposable
         Index = index;
         _machine = machine;
         _host.OnLine = line => machine.OnLog?.Invoke(Name, line);
+        _host.LinkLogTo(HostProcess.StandardOutput);
         _door = new Door(_host.Address) { WireFromPort = wireFromPort };
         Address = NodeAddress.Parse($"127.0.0.1:{_door.Port}");
         if (machine.HasSmallDisk) Disk = new SmallDisk(_host.DataDir, DiskMegabytes);
     }
 
     public int Index { get; }
+
+    public HostProcess Host => _host;
 
     public string Name => $"n{Index + 1}";
 

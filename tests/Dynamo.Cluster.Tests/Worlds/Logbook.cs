@@ -16,9 +16,6 @@ internal sealed class Logbook
     /// <summary>Seconds since the world began.</summary>
     public double Now => _clock.Elapsed.TotalSeconds;
 
-    /// <summary>When the last node of the previous release was stopped. Null: the world never had one.</summary>
-    public double? OldNodesUntil { get; set; }
-
     public Tally Tally { get; } = new();
 
     public ConcurrentQueue<LogLine> NodeLog { get; } = [];

@@ -22,10 +22,7 @@ internal sealed class NodeOperator(
         {
             if (draw.Release == Release.Held) node.Settings += Hold;
             if (draw.IsUpgraded && OldProgramsFactAttribute.Folder is { } previous)
-            {
                 node.Program = Path.Combine(previous, "host", "dynamo-host");
-                logbook.OldNodesUntil = double.PositiveInfinity;
-            }
         }
         await cluster.StartAsync();
         await UntilWholeAsync();
@@ -77,7 +74,7 @@ internal sealed class NodeOperator(
     {
         var plan = new FaultPlan { Length = FaultsLength, Kinds = draw.Faults, StruckAtOnce = draw.Nodes == 5 ? 2 : 1 };
         var chaos = new Chaos(cluster, plan, draw.Chance("chaos"), history);
-        var outage = logbook.BeginOutage(failsRequests: true);
+        var outage = logbook.BeginOutage(failsRequests: draw.Faults.Any(kind => kind.FailsRequests));
         await chaos.RunAsync();
         logbook.Note($"faults: {string.Join(", ", chaos.Struck)}");
         foreach (var ended in chaos.Ended) logbook.Violations.Enqueue(new(Rule.Convergence, ended));
@@ -98,9 +95,7 @@ internal sealed class NodeOperator(
         var stop = await node.StopAsync();
         logbook.Judge(Rule.SafeStops, stop.Status == 0, $"{node.Name} has stopped with status {stop.Status}: {stop.Errors}");
         await whileStopped();
-        var wasOld = node.Program != Programs.Host;
         node.Program = Programs.Host;
-        if (wasOld && cluster.Nodes.All(other => other.Program == Programs.Host)) logbook.OldNodesUntil = logbook.Now;
         await node.StartAsync();
         await UntilWholeAsync();
         await Waiting.UntilAsync(IsReadyAsync, World.Limit, "ready nodes");

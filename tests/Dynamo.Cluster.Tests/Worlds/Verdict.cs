@@ -11,9 +11,6 @@ internal sealed record Verdict(IReadOnlyList<string> Faults, IReadOnlyList<strin
     // The limits of a key that the workload may exceed: its siblings' bytes, and the races of one conditional write.
     private static readonly string[] StatedLimits = ["dynamo.limits.record-bytes", "changed during each of"];
 
-    /// <summary>The failures that are <see cref="PreviousReleaseFaults"/>, each with the fault's name.</summary>
-    public IReadOnlyList<string> Known { get; init; } = [];
-
     public bool HasPassed => Faults.Count == 0 && Unjudged.Count == 0;
 
     public string Result => Faults.Count > 0 ? "FAILED" : Unjudged.Count > 0 ? "not judged" : "passed";
@@ -24,12 +21,10 @@ internal sealed record Verdict(IReadOnlyList<string> Faults, IReadOnlyList<strin
         var starvation = new Starvation(queue, [.. logbook.NodeLog], [.. requests.Select(o => (o.Start, o.End))]);
         List<string> faults = [.. logbook.Violations.Select(violation => $"{violation}")];
         List<string> unjudged = [];
-        List<string> known = [];
         var inOutages = 0;
         foreach (var failure in logbook.Failures.Concat(FailuresOf(requests)).OrderBy(failure => failure.End))
         {
-            if (PreviousReleaseFaults.NameOf(failure, logbook) is { } name) known.Add($"{failure} ({name})");
-            else if (logbook.Outages.Any(outage => outage.Explains(failure))) inOutages++;
+            if (logbook.Outages.Any(outage => outage.Explains(failure))) inOutages++;
             else if (starvation.EvidenceFor(failure) is { } evidence) unjudged.Add($"{failure} ({evidence})");
             else faults.Add($"{failure}");
         }
@@ -38,7 +33,7 @@ internal sealed record Verdict(IReadOnlyList<string> Faults, IReadOnlyList<strin
             faults.AddRange(logbook.AbortedParts.Select(part => $"{part} has ended early after a failed command"));
         var summary = $"{logbook.Now:0} s, {requests.Count} requests, {inOutages} failures in outages, "
             + $"{starvation.QueueBetween(0, logbook.Now):0.0} runnable threads per CPU";
-        return new(faults, unjudged, logbook.Tally, summary) { Known = known };
+        return new(faults, unjudged, logbook.Tally, summary);
     }
 
     private static IEnumerable<Failure> FailuresOf(IEnumerable<Operation> requests) =>

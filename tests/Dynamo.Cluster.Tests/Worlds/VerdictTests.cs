@@ -64,20 +64,6 @@ public sealed class VerdictTests
         Assert.Equal(result, ResultWith(_ => Idle));
     }
 
-    [Theory]
-    [InlineData($"a coordinator of {Full}", 11d, Passed)]
-    [InlineData($"a coordinator of {Full}", 9d, Failed)]
-    [InlineData($"a coordinator of {Full}", null, Failed)]
-    [InlineData(Full, 11d, Failed)]
-    public void A_fault_of_the_previous_release_is_known_only_while_that_release_runs(
-        string error, double? upgradedAt, string result)
-    {
-        _logbook.OldNodesUntil = upgradedAt;
-        Request(10, 10.1, error);
-        Assert.Equal(result, ResultWith(_ => Idle));
-        Assert.Equal(result == Passed ? 1 : 0, Verdict.Of(_logbook, _history, []).Known.Count);
-    }
-
     [Fact]
     public void Nothing_explains_a_permanent_failure()
     {

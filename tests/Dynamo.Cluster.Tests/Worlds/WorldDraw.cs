@@ -67,7 +67,7 @@ internal sealed class WorldDraw
         Joins = Draw<bool>("join", Nodes < 5 ? [false, false, false, false, true] : [false]);
         Salvages = Draw<bool>("salvage", Engine != "memory" ? [false, false, false, true] : [false]);
         Rebuilds = Draw("rebuild", [false, true]);
-        HasRegisters = Draw<bool>("registers", Release == Release.Current ? [false, true, true] : [false]);
+        HasRegisters = Draw("registers", [false, true, true]);
         Faults = hasFaults ? DrawFaults() : [];
         _drawn["faults"] = hasFaults ? string.Join('+', Faults.Select(kind => kind.Name)) : NoFaults;
         if (forced.Keys.FirstOrDefault(name => !_drawn.ContainsKey(name)) is { } unknown)
@@ -195,6 +195,8 @@ internal sealed class WorldDraw
         "damaged-disk" => SparesANode && Engine == "rocksdb",
         // Its requests exceed only the small limit of the fault runner. A world has its burst instead.
         "overload" => false,
+        // They end or freeze a node of 0.11.0.
+        "unread-output" or "full-log-disk" => !IsUpgraded,
         _ => true,
     };
 

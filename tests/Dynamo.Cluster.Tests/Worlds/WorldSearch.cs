@@ -26,9 +26,7 @@ internal sealed partial class WorldSearch(IReadOnlyDictionary<string, string> fo
         print($"judged: {string.Join(", ", judged)}");
         var failed = verdicts.Count(verdict => verdict.Faults.Count > 0);
         var passed = verdicts.Count(verdict => verdict.HasPassed);
-        var known = verdicts.Count(verdict => verdict.Known.Count > 0);
-        print($"{verdicts.Count} worlds, {passed} passed, {failed} failed, {verdicts.Count - passed - failed} not judged, "
-            + $"{known} with a known fault of the previous release");
+        print($"{verdicts.Count} worlds, {passed} passed, {failed} failed, {verdicts.Count - passed - failed} not judged");
         return failed;
     }
 
@@ -41,7 +39,6 @@ internal sealed partial class WorldSearch(IReadOnlyDictionary<string, string> fo
         print($"  {verdict.Result}: {verdict.Summary}");
         PrintKinds("FAULT", verdict.Faults);
         PrintKinds("starved", verdict.Unjudged);
-        PrintKinds("known", verdict.Known);
         if (verdict.HasPassed) return verdict;
         print($"  history, logs and settings: {folder}");
         print($"  the same world: {CommandFor(seed)}");
