@@ -128,8 +128,15 @@ internal sealed class NodeService(
         // GetBaseException would stop at the reflection by which Akka.Remote makes its transport.
         var cause = e;
         while (cause is not ConfigurationException && cause.InnerException is { } inner) cause = inner;
-        return cause is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse }
-            ? $"port {_config.Akka.GetString(NodeConfig.PortKey, "")} of {_config.Akka.GetString(NodeConfig.HostKey, "")} is in use ({NodeConfig.PortKey})"
-            : cause.Message.ReplaceLineEndings(" ");
+        var host = _config.Akka.GetString(NodeConfig.HostKey, "");
+        return cause switch
+        {
+            SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } =>
+                $"port {_config.Akka.GetString(NodeConfig.PortKey, "")} of {host} is in use ({NodeConfig.PortKey})",
+            SocketException { SocketErrorCode: SocketError.AddressNotAvailable } =>
+                $"{host} is no address of this machine, or is not up yet ({NodeConfig.HostKey})",
+            OutOfMemoryException => StatusWarnings.OfMemory(_config.Settings) ?? "it ran out of memory (dynamo.memory)",
+            _ => cause.Message.ReplaceLineEndings(" "),
+        };
     }
 }
