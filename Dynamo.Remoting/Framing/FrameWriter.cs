@@ -28,20 +28,18 @@ internal sealed class FrameWriter(Wire wire, SocketTransportSettings settings, R
     public InFlightBudget.Lease? Lease { get; set; }
 
     /// <param name="mark">The frame is taken if fewer bytes wait.</param>
-    /// <returns>False when the frame was not taken: too much waits, or the connection is closing.</returns>
+    /// <returns>False when the frame was not taken: too much waits, memory has run out, or the connection is closing.</returns>
     public bool Write(OutgoingFrame frame, long mark)
     {
+        var size = FrameFormat.HeaderSize + frame.Length;
         lock (_gate)
         {
             if (_completed) return false;
-            if (_waiting < mark)
+            if (_waiting < mark && _gathering.TryAppend(frame))
             {
-                _gathering.Append(frame);
-                _waiting += FrameFormat.HeaderSize + frame.Length;
-                Lease?.Add(FrameFormat.HeaderSize + frame.Length);
-                if (_running) return true;
-                _running = true;
-                Burst.Later(this);
+                _waiting += size;
+                Lease?.Add(size);
+                StartSending();
                 return true;
             }
         }
@@ -57,9 +55,7 @@ internal sealed class FrameWriter(Wire wire, SocketTransportSettings settings, R
         {
             if (_completed) return;
             _completed = true;
-            if (_running) return;
-            _running = true;
-            Burst.Later(this);
+            StartSending();
         }
     }
 
@@ -75,6 +71,14 @@ internal sealed class FrameWriter(Wire wire, SocketTransportSettings settings, R
     }
 
     void IThreadPoolWorkItem.Execute() => _ = Send();
+
+    private void StartSending()
+    {
+        if (_running) return;
+        // Queueing may run out of memory. The flag comes after it, so that the next write then tries again.
+        Burst.Later(this);
+        _running = true;
+    }
 
     private async Task Send()
     {

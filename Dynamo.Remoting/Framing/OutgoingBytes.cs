@@ -25,7 +25,41 @@ internal sealed class OutgoingBytes(bool bigEndian)
 
     public bool IsEmpty => Frames == 0;
 
-    public void Append(OutgoingFrame frame)
+    /// <summary>Appends a whole frame or nothing. The peer would complete a partial frame with the bytes of the next ones.</summary>
+    /// <returns>False: there is no memory for the frame.</returns>
+    public bool TryAppend(OutgoingFrame frame)
+    {
+        var pieces = _pieces.Count;
+        var tail = _tail;
+        var used = _used;
+        try
+        {
+            Append(frame);
+            return true;
+        }
+        catch (OutOfMemoryException)
+        {
+            _pieces.RemoveRange(pieces, _pieces.Count - pieces);
+            _tail = tail;
+            _used = used;
+            return false;
+        }
+    }
+
+    /// <summary>The pieces to send now; nothing may be appended before <see cref="Clear"/>.</summary>
+    public List<Piece> Sealed()
+    {
+        Seal();
+        return _pieces;
+    }
+
+    public void Clear()
+    {
+        _pieces.Clear();
+        Frames = 0;
+    }
+
+    private void Append(OutgoingFrame frame)
     {
         Span<byte> header = stackalloc byte[FrameFormat.HeaderSize];
         FrameFormat.WriteLength(header, frame.Length, bigEndian);
@@ -45,19 +79,6 @@ internal sealed class OutgoingBytes(bool bigEndian)
         Copy(written[copied..]);
         Copy(frame.After);
         Frames++;
-    }
-
-    /// <summary>The pieces to send now; nothing may be appended before <see cref="Clear"/>.</summary>
-    public List<Piece> Sealed()
-    {
-        Seal();
-        return _pieces;
-    }
-
-    public void Clear()
-    {
-        _pieces.Clear();
-        Frames = 0;
     }
 
     private void Copy(ReadOnlySpan<byte> bytes)

@@ -1,3 +1,4 @@
+using System.Collections;
 using Akka.Remote.Transport;
 using Dynamo.Remoting.Tests.Support;
 using Google.Protobuf;
@@ -43,6 +44,39 @@ public class BackPressureTests() : TransportTest(flushWait: "2s")
         peer.Dispose();
     }
 
+    [Fact]
+    public async Task A_frame_for_which_memory_runs_out_at_any_step_leaves_nothing_in_the_stream()
+    {
+        var (a, b) = (await Start(), await Start());
+        var (here, there) = await a.ConnectTo(b);
+        var inbox = Node.Listen(there);
+        var handle = (SocketAssociationHandle)here;
+        var attempts = 0;
+
+        // Within one burst nothing is sent, so the frames share their buffers.
+        Burst.Run(() =>
+        {
+            do Assert.True(handle.Write(Numbered(attempts, 100)));
+            while (!TryWrite(handle, new ScarceValues(reads: attempts++)));
+        });
+
+        for (var i = 0; i < attempts; i++) AssertNumbered(i, 100, await inbox.Next());
+        Assert.Equal([1, 7, 7, 2, 3], (await inbox.Next()).ToByteArray());
+        Until(() => handle.Waiting == 0);
+    }
+
+    private static bool TryWrite(SocketAssociationHandle handle, ScarceValues values)
+    {
+        try
+        {
+            return handle.TryWrite(new OutgoingFrame([1], new DirectBytes([2], values), [3]));
+        }
+        catch (InsufficientMemoryException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Writes until no frame is accepted and no send progresses; the waiting bytes stay within the limit meanwhile.</summary>
     /// <returns>The number of accepted frames.</returns>
     private int Fill(AssociationHandle handle, int size)
@@ -56,5 +90,19 @@ public class BackPressureTests() : TransportTest(flushWait: "2s")
             return taken == before;
         }, Given.Long, TimeSpan.FromMilliseconds(100));
         return taken;
+    }
+
+    /// <summary>Two values of a message, which fail as an allocation does once they have been read so many times.</summary>
+    private sealed class ScarceValues(int reads) : IReadOnlyList<(int, ReadOnlyMemory<byte>)>
+    {
+        public int Count => 2;
+
+        public (int, ReadOnlyMemory<byte>) this[int index] =>
+            reads-- > 0 ? (0, new byte[] { 7 }) : throw new InsufficientMemoryException();
+
+        public IEnumerator<(int, ReadOnlyMemory<byte>)> GetEnumerator() =>
+            Enumerable.Range(0, Count).Select(index => this[index]).GetEnumerator();
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
     }
 }
