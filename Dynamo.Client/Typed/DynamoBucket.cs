@@ -161,11 +161,12 @@ public sealed class DynamoBucket<T>
     /// <param name="values">The keys and values. The puts replace nothing: values that are there stay as siblings.</param>
     /// <param name="settings">Overrides of the bucket's options for each request.</param>
     /// <param name="cancellation">Ends the writing; puts under way may still take effect.</param>
+    /// <exception cref="NotSupportedException">After the last result, if the codec has refused values.</exception>
     public IAsyncEnumerable<KeyResult<PutResult>> PutManyAsync(
         IEnumerable<KeyValuePair<string, T>> values, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        ManyAsync(
-            values, (v, token) => PutAsync(v.Key, v.Value, DynamoContext.None, settings, token),
-            (v, put) => ResultOf(v.Key, put), cancellation);
+        RefusedValues.PutManyAsync(
+            values, (key, value, token) => PutAsync(key, value, DynamoContext.None, settings, token),
+            ResultOf, cancellation);
 
     /// <summary>Overwrites the keys of a stream of any length, by <see cref="BulkWrites.WriteAllAsync"/>.</summary>
     /// <param name="values">Read only as fast as they are stored. A value that the codec refuses ends the stream.</param>

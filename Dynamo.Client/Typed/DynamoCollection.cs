@@ -148,9 +148,9 @@ public sealed class DynamoCollection<T>
     public IAsyncEnumerable<ItemResult<PutResult>> PutManyAsync(
         IEnumerable<KeyValuePair<DynamoSortKey, T>> values, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
-        DynamoBucket<T>.ManyAsync(
-            values, (v, token) => PutAsync(v.Key, v.Value, DynamoContext.None, settings, token),
-            (v, put) => ResultOf(v.Key, put), cancellation);
+        RefusedValues.PutManyAsync(
+            values, (sort, value, token) => PutAsync(sort, value, DynamoContext.None, settings, token),
+            ResultOf, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.WriteAllAsync"/>
     public Task<BulkProgress> WriteAllAsync(
