@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -13,13 +14,21 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
 
     private readonly JsonTypeInfo<T> _contract;
     private readonly StateLayouts _layouts;
+    private readonly ConcurrentDictionary<HashSet<Type>, DocumentCodec<T>> _variants =
+        new(HashSet<Type>.CreateSetComparer());
 
     private DocumentCodec(JsonSerializerOptions given)
     {
         var contracts = new DocumentContracts(JsonValues.WebOptions(given), typeof(DerivedAttribute));
         ModelCheck.Run(typeof(T), contracts);
         _contract = (JsonTypeInfo<T>)contracts.Options.GetTypeInfo(typeof(T));
-        _layouts = new StateLayouts(contracts.Options);
+        _layouts = new StateLayouts(contracts.Options, comparedByJson: []);
+    }
+
+    private DocumentCodec(JsonTypeInfo<T> contract, StateLayouts layouts)
+    {
+        _contract = contract;
+        _layouts = layouts;
     }
 
     public string ContentType => JsonValues.ContentType;
@@ -28,25 +37,27 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
     public static DocumentCodec<T> Of(JsonSerializerOptions options) =>
         Codecs.GetValue(options, static options => new DocumentCodec<T>(options));
 
+    /// <summary>A codec with the same contracts, whose writes compare these types only by their JSON.</summary>
+    public DocumentCodec<T> ComparingByJson(HashSet<Type> types) =>
+        _variants.GetOrAdd(types, _ => new(_contract, new StateLayouts(_contract.Options, types)));
+
     /// <exception cref="NotSupportedException">A read would not restore the value.</exception>
     public ReadOnlyMemory<byte> Encode(T value)
     {
         ArgumentNullException.ThrowIfNull(value);
         byte[] json;
-        StateDifference? difference;
+        string? refusal;
         try
         {
             json = JsonSerializer.SerializeToUtf8Bytes(value, _contract);
-            difference = DifferenceAfterRead(value, json);
+            refusal = RefusalOf(value, json);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             throw new NotSupportedException($"this {TypeNames.Of(typeof(T))} cannot be written and read back: {e.Message}", e);
         }
 
-        if (difference is null) return json;
-        throw new NotSupportedException(
-            $"the write would lose {TypeNames.Of(typeof(T))}{difference.Path}: {difference.Reason}");
+        return refusal is null ? json : throw new NotSupportedException(refusal);
     }
 
     public T Decode(ReadOnlyMemory<byte> bytes)
@@ -64,13 +75,30 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
         return value ?? throw JsonValues.NullValue(typeof(T));
     }
 
-    private StateDifference? DifferenceAfterRead(T value, byte[] json)
+    private T Read(byte[] json) => JsonSerializer.Deserialize(json, _contract) ?? throw JsonValues.NullValue(typeof(T));
+
+    /// <returns>Null if a read of the JSON restores the value.</returns>
+    private string? RefusalOf(T value, byte[] json)
     {
-        var copy = JsonSerializer.Deserialize(json, _contract) ?? throw JsonValues.NullValue(typeof(T));
-        if (StateComparer.Compare(value, copy, _layouts) is null) return null;
+        var copy = Read(json);
+        if (StateComparer.AreEqual(value, copy, _layouts)) return null;
 
         // Serializing has filled the value's lazy caches. Fill those of the copy too, and compare again.
         JsonSerializer.SerializeToUtf8Bytes(copy, _contract);
-        return StateComparer.Compare(value, copy, _layouts);
+        if (StateComparer.Compare(value, copy, _layouts) is not { } difference) return null;
+
+        var name = TypeNames.Of(typeof(T));
+        if (ChangeSince(json, value) is not { } change)
+            return $"the write would lose {name}{difference.Path}: {difference.Explanation}";
+        return $"{name}{change.Path} changed during the write. Write a copy that no other thread changes, and copy " +
+            "a sequence that can be read only once into a list.";
+    }
+
+    // Other bytes alone prove no change, because a derived member may follow the clock.
+    private StateDifference? ChangeSince(byte[] json, T value)
+    {
+        var later = JsonSerializer.SerializeToUtf8Bytes(value, _contract);
+        if (later.AsSpan().SequenceEqual(json)) return null;
+        return StateComparer.Compare(Read(later), Read(json), _layouts);
     }
 }

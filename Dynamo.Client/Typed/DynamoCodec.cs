@@ -60,6 +60,21 @@ public static class DynamoCodec
     [RequiresDynamicCode(ComparesFields)]
     public static IDynamoCodec<T> Document<T>(JsonSerializerOptions options) => DocumentCodec<T>.Of(ReadOnly(options));
 
+    /// <inheritdoc cref="Document{T}(JsonSerializerOptions)"/>
+    /// <param name="options">As in the other overload. <see cref="JsonSerializerOptions.Default"/> will do.</param>
+    /// <param name="comparedByJson">
+    /// Types whose JSON is all that must be stored, such as a package's value objects that cache their hashes. A write
+    /// compares their instances only by JSON, and so does not notice the loss of any other state in them. A type also
+    /// stands for those that derive from it, and may be a generic definition.
+    /// </param>
+    [RequiresUnreferencedCode(ComparesFields)]
+    [RequiresDynamicCode(ComparesFields)]
+    public static IDynamoCodec<T> Document<T>(JsonSerializerOptions options, IEnumerable<Type> comparedByJson)
+    {
+        ArgumentNullException.ThrowIfNull(comparedByJson);
+        return DocumentCodec<T>.Of(ReadOnly(options)).ComparingByJson([.. comparedByJson]);
+    }
+
     /// <summary>JSON by System.Text.Json, with the type's own options and no content type.</summary>
     /// <remarks>
     /// The default options match names by case and skip unknown fields, which the next write then drops. This codec is

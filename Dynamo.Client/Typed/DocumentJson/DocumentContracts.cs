@@ -24,8 +24,9 @@ internal sealed class DocumentContracts
             IncludeFields = true,
             IgnoreReadOnlyProperties = false,
             IgnoreReadOnlyFields = false,
-            TypeInfoResolver = resolver.WithAddedModifier(Adjust),
+            TypeInfoResolver = new ReadOnlySetResolver(resolver).WithAddedModifier(Adjust),
         };
+        CaseSensitiveNodes.AddTo(Options);
         Options.MakeReadOnly();
     }
 

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -13,22 +14,50 @@ internal sealed class StateComparer
 {
     private readonly StateLayouts _layouts;
 
+    // Searching for a misplaced element serves only the message of a refusal.
+    private readonly bool _detectsOrder;
+
     // Pairs, because an object that is held twice comes back as two copies, and each must match.
     private readonly HashSet<Pair> _visited = [];
 
     // The objects from the root to the one that is being compared.
     private readonly List<Pair> _ancestors = [];
 
-    private StateComparer(StateLayouts layouts) => _layouts = layouts;
+    private StateComparer(StateLayouts layouts, bool detectsOrder)
+    {
+        _layouts = layouts;
+        _detectsOrder = detectsOrder;
+    }
+
+    /// <summary>Whether the copy has the state of the original.</summary>
+    public static bool AreEqual(object? original, object? copy, StateLayouts layouts) =>
+        new StateComparer(layouts, detectsOrder: false).Compare(original, copy) is null;
 
     /// <returns>Null if the copy has the state of the original.</returns>
     public static StateDifference? Compare(object? original, object? copy, StateLayouts layouts) =>
-        new StateComparer(layouts).Compare(original, copy);
+        new StateComparer(layouts, detectsOrder: true).Compare(original, copy);
 
     private static StateDifference? DifferenceUnless(bool isEqual) => isEqual ? null : StateDifference.OtherValue;
 
     private static IEnumerable ElementsOfMemory(object memory) =>
         (IEnumerable)memory.GetType().GetMethod(nameof(Memory<int>.ToArray))!.Invoke(memory, null)!;
+
+    // The encoding replaces half of a surrogate pair, as the serializer does.
+    private static bool IsCutText(object value) => value switch
+    {
+        string text => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) != text,
+        char character => char.IsSurrogate(character),
+        _ => false,
+    };
+
+    // A local time in the hour that summer time skips is read as the same moment in the next hour.
+    private static object AsRead(object value) =>
+        value is DateTime { Kind: DateTimeKind.Local } time ? time.ToUniversalTime().ToLocalTime() : value;
+
+    private static bool IsSameLocalMoment(object original, object copy) =>
+        copy is DateTime { Kind: DateTimeKind.Local } && AsRead(original).Equals(copy);
+
+    private static bool IsEmpty(object collection) => !((IEnumerable)collection).Cast<object?>().Any();
 
     private StateDifference? Compare(object? original, object? copy)
     {
@@ -36,11 +65,21 @@ internal sealed class StateComparer
         if (original is null) return StateDifference.OtherValue;
         var layout = _layouts.Of(original.GetType());
         if (copy is null) return DifferenceUnless(MayComeBackAsNull(original, layout));
-        if (copy is JsonElement untyped && original is not JsonElement) return Compare(original, ReadAs(layout, untyped));
+        if (copy is JsonElement untyped && original is not JsonElement)
+        {
+            var untypedDifference = CompareUntyped(original, layout, untyped);
+            return untypedDifference is null ? null : untypedDifference with { IsUntyped = true };
+        }
         if (!HasMatchingType(original, layout, copy)) return StateDifference.OtherType(layout.Type, copy.GetType());
 
-        if (layout.Kind == StateKind.Primitive) return DifferenceUnless(original.Equals(copy));
-        if (layout.Kind == StateKind.Converted) return DifferenceUnless(original.Equals(copy) || HaveEqualJson(original, copy));
+        if (layout.Kind == StateKind.Primitive)
+        {
+            if (original.Equals(copy)) return null;
+            return IsCutText(original) ? StateDifference.CutText : StateDifference.OtherValue;
+        }
+        if (layout.Kind == StateKind.Json) return DifferenceUnless(HaveEqualJson(original, copy));
+        if (layout.Kind == StateKind.Converted)
+            return DifferenceUnless(original.Equals(copy) || IsSameLocalMoment(original, copy) || HaveEqualJson(original, copy));
         if (!layout.Type.IsValueType && !_visited.Add(new Pair(original, copy))) return null;
 
         RuntimeHelpers.EnsureSufficientExecutionStack();
@@ -56,17 +95,26 @@ internal sealed class StateComparer
     {
         if (original is JsonElement json) return json.ValueKind == JsonValueKind.Null;
         if (layout.Kind != StateKind.Collection || layout.Fields.Length > 0) return false;
-        return !((IEnumerable)original).Cast<object?>().Any();
+        return IsEmpty(original);
     }
 
     // A member of type object comes back as a JsonElement. Read that as the type that the member held.
-    private object? ReadAs(StateLayout layout, JsonElement json)
+    private StateDifference? CompareUntyped(object original, StateLayout layout, JsonElement json)
     {
         // Iterators and read-only wrappers cannot be deserialized, so their elements are read one by one.
         var isSequence = layout is { Kind: StateKind.Collection, Fields: [] } && json.ValueKind == JsonValueKind.Array;
-        var value = json.Deserialize(isSequence ? typeof(object[]) : layout.Type, _layouts.Options);
+        if (isSequence && layout.EnumeratesInPart && !IsEmpty(original)) return StateDifference.NotEnumerated(layout.Type);
+        object? copy;
+        try
+        {
+            copy = json.Deserialize(isSequence ? typeof(object[]) : layout.Type, _layouts.Options);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return StateDifference.Unreadable(layout.Type, e);
+        }
         // A plain object has no state, and would be read as a JsonElement again.
-        return value is JsonElement ? new object() : value;
+        return Compare(original, copy is JsonElement ? new object() : copy);
     }
 
     private bool HasMatchingType(object original, StateLayout layout, object copy)
@@ -98,7 +146,7 @@ internal sealed class StateComparer
         foreach (var field in layout.Fields)
         {
             var difference = Compare(field.Info.GetValue(original), field.Info.GetValue(copy));
-            if (difference is not null) return difference.Beneath($".{field.Name}");
+            if (difference is not null) return difference.Beneath(field);
         }
         return null;
     }
@@ -141,10 +189,18 @@ internal sealed class StateComparer
         while (entries.MoveNext())
         {
             var key = entries.Key;
-            var difference = copy.Contains(key) ? Compare(entries.Value, copy[key]) : StateDifference.OtherValue;
+            var difference = CompareEntry(key, entries.Value, copy);
             if (difference is not null) return difference.Beneath($"[{JsonSerializer.Serialize(key.ToString())}]");
         }
         return null;
+    }
+
+    private StateDifference? CompareEntry(object key, object? value, IDictionary copy)
+    {
+        if (copy.Contains(key)) return Compare(value, copy[key]);
+        var readKey = AsRead(key);
+        if (copy.Contains(readKey)) return Compare(value, copy[readKey]);
+        return IsCutText(key) ? StateDifference.CutText : StateDifference.OtherKey;
     }
 
     private StateDifference? CompareElements(IEnumerable original, IEnumerable copy)
@@ -155,10 +211,21 @@ internal sealed class StateComparer
         {
             if (!copies.MoveNext()) return StateDifference.OtherValue;
             var difference = Compare(element, copies.Current);
+            if (difference is not null && _detectsOrder && ComesLater(element, copies))
+                difference = StateDifference.OtherOrder;
             if (difference is not null) return difference.Beneath($"[{index}]");
             index++;
         }
         return DifferenceUnless(!copies.MoveNext());
+    }
+
+    private bool ComesLater(object? element, IEnumerator<object?> copies)
+    {
+        while (copies.MoveNext())
+        {
+            if (Compare(element, copies.Current) is null) return true;
+        }
+        return false;
     }
 
     /// <summary>Two objects, compared by reference.</summary>
@@ -166,6 +233,7 @@ internal sealed class StateComparer
     {
         public bool Equals(Pair other) => ReferenceEquals(Original, other.Original) && ReferenceEquals(Copy, other.Copy);
 
-        public override int GetHashCode() => RuntimeHelpers.GetHashCode(Original);
+        public override int GetHashCode() =>
+            HashCode.Combine(RuntimeHelpers.GetHashCode(Original), RuntimeHelpers.GetHashCode(Copy));
     }
 }

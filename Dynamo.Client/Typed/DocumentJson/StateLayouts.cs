@@ -1,7 +1,9 @@
 using System.Collections;
 using System.Collections.Concurrent;
+using System.Collections.Specialized;
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Dynamo.Client.Typed.DocumentJson;
@@ -14,6 +16,9 @@ internal enum StateKind
 
     /// <summary>Wherever the type's converter finds it.</summary>
     Converted,
+
+    /// <summary>In the JSON alone, as the application has declared.</summary>
+    Json,
 
     /// <summary>In fields.</summary>
     Fields,
@@ -30,14 +35,22 @@ internal enum StateKind
 /// <param name="Kind">Where the state is.</param>
 /// <param name="Fields">The fields whose values a read must restore.</param>
 /// <param name="Events">The fields that hold the subscribers of events.</param>
-internal sealed record StateLayout(Type Type, StateKind Kind, StateField[] Fields, StateField[] Events);
+internal sealed record StateLayout(Type Type, StateKind Kind, StateField[] Fields, StateField[] Events)
+{
+    /// <summary>Whether the collection enumerates only its values, as a group does, or only its keys.</summary>
+    public bool EnumeratesInPart { get; } = Type.IsAssignableTo(typeof(NameObjectCollectionBase))
+        || Array.Exists(Type.GetInterfaces(), one => one.IsGenericType && one.GetGenericTypeDefinition() == typeof(IGrouping<,>));
+}
 
 /// <param name="Info">The field.</param>
 /// <param name="Name">The name in messages: that of the auto-property, if the field backs one.</param>
-internal sealed record StateField(FieldInfo Info, string Name);
+/// <param name="Difference">What another value in the field means, and its cure.</param>
+internal sealed record StateField(FieldInfo Info, string Name, StateDifference Difference);
 
 /// <summary>Finds and caches the <see cref="StateLayout"/> of each type under one set of serializer options.</summary>
-internal sealed class StateLayouts(JsonSerializerOptions options)
+/// <param name="options">The codec's options.</param>
+/// <param name="comparedByJson">The types of <see cref="StateKind.Json"/>, or their base types or generic definitions.</param>
+internal sealed class StateLayouts(JsonSerializerOptions options, HashSet<Type> comparedByJson)
 {
     private const BindingFlags Declared =
         BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
@@ -84,16 +97,31 @@ internal sealed class StateLayouts(JsonSerializerOptions options)
         return implementsCollection && field.FieldType != typeof(string) && field.FieldType.IsAssignableTo(typeof(IEnumerable));
     }
 
+    // This chooses only the message of a refusal, and never whether a value is refused.
+    private static StateDifference DifferenceIn(string name, JsonTypeInfo? owner)
+    {
+        var member = owner?.Properties.FirstOrDefault(property => (property.AttributeProvider as MemberInfo)?.Name == name);
+        if (member is null) return StateDifference.OfUnstoredField;
+        var isRead = member.Set is not null
+            || member.AssociatedParameter is not null
+            || member.ObjectCreationHandling == JsonObjectCreationHandling.Populate;
+        if (!isRead) return StateDifference.OfDerivedMember;
+        return member.CustomConverter is null ? StateDifference.OfStoredMember : StateDifference.OfConvertedMember;
+    }
+
     private StateLayout Create(Type type)
     {
-        var kind = KindOf(type);
+        var contract = ContractOf(type);
+        var kind = KindOf(type, contract);
         if (kind is not (StateKind.Fields or StateKind.Collection)) return new StateLayout(type, kind, [], []);
 
         List<StateField> fields = [];
         List<StateField> events = [];
         foreach (var (field, property) in FieldsOf(type))
         {
-            var state = new StateField(field, property?.Name ?? field.Name);
+            var name = property?.Name ?? field.Name;
+            var difference = kind == StateKind.Collection ? StateDifference.OfCollectionField : DifferenceIn(name, contract);
+            var state = new StateField(field, name, difference);
             if (field.FieldType.IsAssignableTo(typeof(Delegate)))
             {
                 // Some of the framework's collections keep an event in a field of another name.
@@ -108,28 +136,37 @@ internal sealed class StateLayouts(JsonSerializerOptions options)
         return new StateLayout(type, kind, [.. fields], [.. events]);
     }
 
-    private StateKind KindOf(Type type)
+    private StateKind KindOf(Type type, JsonTypeInfo? contract)
     {
         if (type.IsPrimitive || type.IsEnum || type == typeof(string) || type == typeof(Pointer)) return StateKind.Primitive;
+        if (IsComparedByJson(type)) return StateKind.Json;
         // The serializer's converter for a multidimensional array only throws.
         if (type is { IsArray: true, IsSZArray: false }) return StateKind.Collection;
-        if (HasConverter(type)) return StateKind.Converted;
+        if (contract?.Kind == JsonTypeInfoKind.None) return StateKind.Converted;
         if (type.IsAssignableTo(typeof(IEnumerable))) return StateKind.Collection;
 
         var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : null;
         return definition == typeof(Memory<>) || definition == typeof(ReadOnlyMemory<>) ? StateKind.Memory : StateKind.Fields;
     }
 
-    private bool HasConverter(Type type)
+    private bool IsComparedByJson(Type type)
+    {
+        List<Type> supertypes = [.. type.GetInterfaces()];
+        for (var ancestor = type; ancestor is not null; ancestor = ancestor.BaseType) supertypes.Add(ancestor);
+        return supertypes.Exists(supertype => comparedByJson.Contains(supertype)
+            || (supertype.IsGenericType && comparedByJson.Contains(supertype.GetGenericTypeDefinition())));
+    }
+
+    private JsonTypeInfo? ContractOf(Type type)
     {
         try
         {
-            return options.GetTypeInfo(type).Kind == JsonTypeInfoKind.None;
+            return options.GetTypeInfo(type);
         }
         // A private field may hold a type that the serializer rejects. Its fields can still be compared.
         catch (Exception e) when (e is InvalidOperationException or NotSupportedException or ArgumentException)
         {
-            return false;
+            return null;
         }
     }
 }

@@ -11,42 +11,66 @@ internal static class JsonDifference
     /// <param name="value">The JSON of the value.</param>
     /// <param name="copy">The JSON of the copy.</param>
     /// <param name="again">The JSON of the value, written last. What differs there is unstable, and skipped.</param>
+    /// <param name="stored">
+    /// The JSON that the copy was read from, which may have more members; undefined if it is not known. What differs
+    /// from it has changed since, as in an object that another thread uses, and is skipped too.
+    /// </param>
     /// <returns>The path to the first difference, or null.</returns>
-    public static string? Find(JsonElement value, JsonElement copy, JsonElement again)
+    public static string? Find(JsonElement value, JsonElement copy, JsonElement again, JsonElement stored = default)
     {
         if (JsonElement.DeepEquals(value, copy) || IsReference(value) || IsReference(copy)) return null;
+        if (IsReference(stored)) stored = default;
+        if (HasChanged(value, stored)) return null;
         var haveOneKind = value.ValueKind == copy.ValueKind && value.ValueKind == again.ValueKind;
-        if (haveOneKind && value.ValueKind == JsonValueKind.Object) return FindInObject(value, copy, again);
-        if (haveOneKind && value.ValueKind == JsonValueKind.Array) return FindInArray(value, copy, again);
+        if (haveOneKind && value.ValueKind == JsonValueKind.Object) return FindInObject(value, copy, again, stored);
+        if (haveOneKind && value.ValueKind == JsonValueKind.Array) return FindInArray(value, copy, again, stored);
         return JsonElement.DeepEquals(value, again) ? "" : null;
     }
 
     private static bool IsReference(JsonElement json) =>
         json.ValueKind == JsonValueKind.Object && json.TryGetProperty(Reference, out _);
 
-    private static string? FindInObject(JsonElement value, JsonElement copy, JsonElement again)
+    // Fields and elements are judged one by one, so that a change in one of them hides no loss in another.
+    private static bool HasChanged(JsonElement value, JsonElement stored)
+    {
+        if (stored.ValueKind == JsonValueKind.Undefined) return false;
+        if (stored.ValueKind != value.ValueKind) return true;
+        if (stored.ValueKind == JsonValueKind.Array) return stored.GetArrayLength() != value.GetArrayLength();
+        return stored.ValueKind != JsonValueKind.Object && !JsonElement.DeepEquals(value, stored);
+    }
+
+    private static string? FindInObject(JsonElement value, JsonElement copy, JsonElement again, JsonElement stored)
     {
         var values = FieldsOf(value);
         var copies = FieldsOf(copy);
         var repeats = FieldsOf(again);
+        var storedFields = stored.ValueKind == JsonValueKind.Object ? FieldsOf(stored) : values;
         foreach (var name in values.Keys.Union(copies.Keys))
         {
-            if (!values.TryGetValue(name, out var field) || !copies.TryGetValue(name, out var copied)) return Step(name);
-            if (Find(field, copied, repeats.GetValueOrDefault(name, field)) is { } path) return Step(name) + path;
+            if (!values.TryGetValue(name, out var field) || !copies.TryGetValue(name, out var copied))
+            {
+                var wasAddedOrRemoved = storedFields.ContainsKey(name) != values.ContainsKey(name);
+                if (wasAddedOrRemoved) continue;
+                return Step(name);
+            }
+            var path = Find(field, copied, repeats.GetValueOrDefault(name, field), storedFields.GetValueOrDefault(name));
+            if (path is not null) return Step(name) + path;
         }
         return null;
 
         static string Step(string name) => $".{JsonEncodedText.Encode(name)}";
     }
 
-    private static string? FindInArray(JsonElement value, JsonElement copy, JsonElement again)
+    private static string? FindInArray(JsonElement value, JsonElement copy, JsonElement again, JsonElement stored)
     {
         if (value.GetArrayLength() != again.GetArrayLength() || Canonical(value) == Canonical(copy)) return null;
         if (value.GetArrayLength() != copy.GetArrayLength()) return "";
         var elements = value.EnumerateArray().Zip(copy.EnumerateArray(), again.EnumerateArray());
+        JsonElement[] storedElements = stored.ValueKind == JsonValueKind.Array ? [.. stored.EnumerateArray()] : [];
         foreach (var (index, (element, copied, repeated)) in elements.Index())
         {
-            if (Find(element, copied, repeated) is { } path) return $"[{index}]{path}";
+            var path = Find(element, copied, repeated, storedElements.ElementAtOrDefault(index));
+            if (path is not null) return $"[{index}]{path}";
         }
         return null;
     }

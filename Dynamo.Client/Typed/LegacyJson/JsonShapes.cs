@@ -18,7 +18,7 @@ internal sealed class JsonShapes
         Plain.MakeReadOnly();
         Reading = Modified(JsonSetters.AddTo);
         ReadingWithoutCallbacks = Modified(AddSettersWithoutCallback);
-        Comparing = Modified(RemoveUnreadMembers, new UntypedConverter());
+        Comparing = Modified(PrepareForComparison, AddComparingConverters);
     }
 
     /// <summary>The application's options, with a contract for every type.</summary>
@@ -41,6 +41,18 @@ internal sealed class JsonShapes
         JsonSetters.AddTo(contract, shape);
     }
 
+    private static void PrepareForComparison(JsonTypeInfo contract, JsonShape shape)
+    {
+        RemoveUnreadMembers(contract, shape);
+        // A member's own converter takes the place of the one in the options.
+        foreach (var property in contract.Properties)
+        {
+            if (property is not { CustomConverter: not null, Get: { } get }) continue;
+            if (property.PropertyType != typeof(DateTime) && property.PropertyType != typeof(DateTime?)) continue;
+            property.Get = owner => get(owner) is DateTime time ? JsonLocalTimes.Normalize(time) : null;
+        }
+    }
+
     private static void RemoveUnreadMembers(JsonTypeInfo contract, JsonShape shape)
     {
         var unread = shape.Members.Where(member => member.Source == JsonMemberSource.Computed || member.MayBeUnreadable)
@@ -58,7 +70,15 @@ internal sealed class JsonShapes
             : new JsonShape(contract, this);
     }
 
-    private JsonSerializerOptions Modified(Action<JsonTypeInfo, JsonShape> modify, JsonConverter? converter = null)
+    private void AddComparingConverters(IList<JsonConverter> converters)
+    {
+        converters.Add(new UntypedConverter());
+        if (Plain.GetTypeInfo(typeof(DateTime)).Converter is JsonConverter<DateTime> ofTimes)
+            converters.Insert(0, new JsonLocalTimes(ofTimes));
+    }
+
+    private JsonSerializerOptions Modified(
+        Action<JsonTypeInfo, JsonShape> modify, Action<IList<JsonConverter>>? addConverters = null)
     {
         var resolver = Plain.TypeInfoResolver!.WithAddedModifier(contract =>
         {
@@ -66,7 +86,7 @@ internal sealed class JsonShapes
             if (contract is { Kind: JsonTypeInfoKind.Object, ElementType: null }) modify(contract, Of(contract.Type));
         });
         var options = new JsonSerializerOptions(Plain) { TypeInfoResolver = resolver };
-        if (converter is not null) options.Converters.Add(converter);
+        addConverters?.Invoke(options.Converters);
         options.MakeReadOnly();
         return options;
     }

@@ -27,10 +27,11 @@ internal static class JsonWriteCheck
 
         if (WritesSameBytes(copy, contract, json)) return;
         var comparing = shapes.Comparing.GetTypeInfo(contract.Type);
-        if (DifferenceOf(value, copy, comparing) is not { } path) return;
+        var stored = JsonElement.Parse(json, new() { MaxDepth = int.MaxValue, CommentHandling = JsonCommentHandling.Skip });
+        if (DifferenceOf(value, copy, comparing, stored) is not { } path) return;
         // What the model's own IJsonOnDeserialized changes is no loss.
         var untouched = TryRead(json, shapes.ReadingWithoutCallbacks.GetTypeInfo(contract.Type), out _);
-        if (untouched is not null && DifferenceOf(value, untouched, comparing) is null) return;
+        if (untouched is not null && DifferenceOf(value, untouched, comparing, stored) is null) return;
         throw JsonLossCheck.Loss(
             $"{shape.Name}{path}",
             holder: null,
@@ -74,10 +75,10 @@ internal static class JsonWriteCheck
         }
     }
 
-    private static string? DifferenceOf(object value, object? copy, JsonTypeInfo comparing)
+    private static string? DifferenceOf(object value, object? copy, JsonTypeInfo comparing, JsonElement stored)
     {
         var written = JsonSerializer.SerializeToElement(value, comparing);
         var restored = JsonSerializer.SerializeToElement(copy, comparing);
-        return JsonDifference.Find(written, restored, JsonSerializer.SerializeToElement(value, comparing));
+        return JsonDifference.Find(written, restored, JsonSerializer.SerializeToElement(value, comparing), stored);
     }
 }

@@ -1,0 +1,26 @@
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Dynamo.Client.Typed.DocumentJson;
+
+/// <summary>Reads an <see cref="IReadOnlySet{T}"/> as a hash set. The serializer alone can only write one.</summary>
+/// <param name="inner">Resolves all other types.</param>
+internal sealed class ReadOnlySetResolver(IJsonTypeInfoResolver inner) : IJsonTypeInfoResolver
+{
+    public JsonTypeInfo? GetTypeInfo(Type type, JsonSerializerOptions options)
+    {
+        var contract = inner.GetTypeInfo(type, options);
+        var isSet = type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IReadOnlySet<>);
+        // With a converter of the application, the contract is of another kind.
+        if (!isSet || contract?.Kind != JsonTypeInfoKind.Enumerable) return contract;
+
+        var create = typeof(ReadOnlySetResolver).GetMethod(nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!;
+        return (JsonTypeInfo?)create.MakeGenericMethod(type.GenericTypeArguments).Invoke(null, [options]);
+    }
+
+    // A converter would hide the elements from the check of the model, and from the tracking of references.
+    private static JsonTypeInfo<IReadOnlySet<T>> Create<T>(JsonSerializerOptions options) =>
+        JsonMetadataServices.CreateImmutableEnumerableInfo<IReadOnlySet<T>, T>(
+            options, new JsonCollectionInfoValues<IReadOnlySet<T>>(), static elements => elements.ToHashSet());
+}
