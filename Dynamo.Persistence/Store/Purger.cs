@@ -24,11 +24,14 @@ internal sealed class Purger(IRecords records, Snapshots snapshots, TimeSpan del
     private long _doneTicks;
     private long _heldDoneTicks;
 
-    // The due time of the oldest held purge that the last pass has left.
+    // The first of the consecutive passes that have left a held purge.
+    private long _blockedSinceTicks = NoneWaits;
+
+    // The due time of the oldest held purge that the last pass has left, but no earlier than that first pass.
     private long _waitingTicks = NoneWaits;
     private bool _hasWarned;
 
-    /// <summary>How long the oldest purge has waited for the sequencer; null: none waits.</summary>
+    /// <summary>How long this process has seen the oldest purge wait for the sequencer; null: none waits.</summary>
     public TimeSpan? Waited
     {
         get
@@ -72,7 +75,9 @@ internal sealed class Purger(IRecords records, Snapshots snapshots, TimeSpan del
         _doneTicks = now - MaxLateness.Ticks;
 
         var waiting = await PurgeHeldAsync(order, now).ConfigureAwait(false);
-        Volatile.Write(ref _waitingTicks, waiting);
+        // While the application was down, no purger ran. That time says nothing about the sequencer.
+        _blockedSinceTicks = waiting == NoneWaits ? NoneWaits : Math.Min(_blockedSinceTicks, now);
+        Volatile.Write(ref _waitingTicks, Math.Max(waiting, _blockedSinceTicks));
         _heldDoneTicks = Math.Min(now, waiting) - MaxLateness.Ticks;
         WarnIfOverdue();
     }
