@@ -33,7 +33,10 @@ public sealed class DynamoJournalAdmin
     /// </summary>
     /// <param name="options">The ids, and whether this is a dry run.</param>
     /// <param name="cancellation">No further id is begun.</param>
-    /// <exception cref="ConfigurationException">The actors have another snapshot store, and no numbers are given.</exception>
+    /// <exception cref="ConfigurationException">
+    /// The options must name the actors' snapshots: the default store is not one of this package, or it disagrees with
+    /// the journal's own bucket about an id. That id is then left as it is.
+    /// </exception>
     /// <exception cref="ArgumentException">The journal does not have the named id.</exception>
     public async Task<DynamoRepairReport> RepairAsync(DynamoRepairOptions options, CancellationToken cancellation = default)
     {
@@ -89,10 +92,16 @@ public sealed class DynamoJournalAdmin
     public Task RetireOrderAsync(CancellationToken cancellation = default) =>
         new EventOrder(_backend.Records).RetireAsync(cancellation);
 
-    private Func<string, Task<long>> SnapshotNumbersIn(string? pluginId)
+    private static async Task<long> LatestSnapshotAsync(Backend store, string id)
+    {
+        var latest = await store.Snapshots.LoadAsync(id, SnapshotSelectionCriteria.Latest).ConfigureAwait(false);
+        return latest?.Name.SequenceNr ?? 0;
+    }
+
+    private Func<string, Task<long>> SnapshotNumbersIn(string? namedPluginId)
     {
         var config = _system.Settings.Config;
-        pluginId ??= config.GetString("akka.persistence.snapshot-store.plugin", "") ?? "";
+        var pluginId = namedPluginId ?? config.GetString("akka.persistence.snapshot-store.plugin", "") ?? "";
         var plugin = pluginId.Length > 0 && config.HasPath(pluginId) ? config.GetConfig(pluginId) : Config.Empty;
         if (Type.GetType(plugin.GetString("class", "") ?? "") != typeof(DynamoSnapshotStore))
         {
@@ -100,12 +109,23 @@ public sealed class DynamoJournalAdmin
                 $"the repair cannot read the snapshot store '{pluginId}': set {nameof(DynamoRepairOptions.SnapshotPluginId)}, "
                 + $"or give the number of each id's latest snapshot in {nameof(DynamoRepairOptions.SnapshotSequenceNrOf)}");
         }
-        var snapshots = Backends.Of(_system).NamedIn(plugin).Snapshots;
-        return async id =>
-        {
-            var latest = await snapshots.LoadAsync(id, SnapshotSelectionCriteria.Latest).ConfigureAwait(false);
-            return latest?.Name.SequenceNr ?? 0;
-        };
+        var store = Backends.Of(_system).NamedIn(plugin);
+        if (namedPluginId is not null || store == _backend) return id => LatestSnapshotAsync(store, id);
+        return id => AgreedSnapshotAsync(store, pluginId, id);
+    }
+
+    // The default store may belong to another journal. Neither number is the safe one: the higher may be stale.
+    private async Task<long> AgreedSnapshotAsync(Backend defaultStore, string pluginId, string id)
+    {
+        var inDefault = await LatestSnapshotAsync(defaultStore, id).ConfigureAwait(false);
+        var inOwn = await LatestSnapshotAsync(_backend, id).ConfigureAwait(false);
+        if (inDefault == inOwn) return inOwn;
+        throw new ConfigurationException(
+            $"the repair cannot tell which snapshot '{id}' recovers from: the default store '{pluginId}' has "
+            + $"{Describe(inDefault)}, and the journal's bucket {_backend.Settings.Bucket} has {Describe(inOwn)}. "
+            + $"Set {nameof(DynamoRepairOptions.SnapshotPluginId)} to the snapshot store of this journal's actors");
+
+        static string Describe(long number) => number == 0 ? "none" : $"number {number}";
     }
 
     // A lost site may have taken either an id's entry or its head with it, so both are looked for.

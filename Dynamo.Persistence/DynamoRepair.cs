@@ -12,7 +12,10 @@ public sealed class DynamoRepairOptions
     /// <summary>Only reports what a repair would give up.</summary>
     public bool DryRun { get; init; }
 
-    /// <summary>The actors' snapshot store, which must be one of this package; null: the default snapshot store.</summary>
+    /// <summary>
+    /// The actors' snapshot store, which must be one of this package. Null: the default snapshot store, as long as it
+    /// agrees with the snapshots in the journal's own bucket.
+    /// </summary>
     public string? SnapshotPluginId { get; init; }
 
     /// <summary>

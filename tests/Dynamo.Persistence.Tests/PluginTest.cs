@@ -17,8 +17,8 @@ public abstract class PluginTest : TestKit
 {
     protected const string Id = "konto 1/ü\0";
 
-    protected PluginTest(SharedCluster cluster, string settings = "")
-        : base(NewConfig(settings))
+    protected PluginTest(SharedCluster cluster, string settings = "", string otherPlugins = "")
+        : base(NewConfig(settings).WithFallback(otherPlugins))
     {
         Cluster = cluster;
         DynamoPersistence.UseClient(Sys, cluster.Client);
