@@ -23,7 +23,8 @@ internal sealed class DynamoJournal(Config config) : AsyncWriteJournal, IDisposa
     {
         var health = await _backend.CheckHealthAsync(base.CheckHealthAsync(cancellationToken), cancellationToken)
             .ConfigureAwait(false);
-        return health.Status == PersistenceHealthStatus.Healthy ? JournalHealth.Of(_backend) ?? health : health;
+        if (health.Status != PersistenceHealthStatus.Healthy) return health;
+        return await JournalHealth.CheckAsync(_backend, cancellationToken).ConfigureAwait(false) ?? health;
     }
 
     // Akka limits the number of recoveries, and times them, so they do not wait for admission.

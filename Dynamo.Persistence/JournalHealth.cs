@@ -7,9 +7,11 @@ using Dynamo.Persistence.Sequencing;
 
 namespace Dynamo.Persistence;
 
-/// <summary>Reports the sequencer's lag and the waiting purges, in the health check and as a metric.</summary>
+/// <summary>Reports blocked ids, waiting purges and the sequencer's lag in the health check, and the lag as a metric.</summary>
 internal static class JournalHealth
 {
+    private const int MaxNamedIds = 10;
+
     // Each running journal, with its bucket.
     private static readonly ConditionalWeakTable<Backend, string> Running = [];
 
@@ -20,13 +22,30 @@ internal static class JournalHealth
 
     public static void Stop(Backend backend) => Running.Remove(backend);
 
-    /// <summary>At worst degraded, since actors persist without a sequencer. Null: there is nothing to report.</summary>
-    public static PersistenceHealthCheckResult? Of(Backend backend)
+    /// <returns>Null: there is nothing to report.</returns>
+    public static async Task<PersistenceHealthCheckResult?> CheckAsync(Backend backend, CancellationToken cancellation)
+    {
+        if (backend.Standby is null && !backend.Watcher.WasUsed) return Of(backend, blocked: []);
+        try
+        {
+            // One more shows whether the list is complete.
+            var ids = BlockedIds.ListAsync(backend.Records, firstPage: MaxNamedIds + 1).Take(MaxNamedIds + 1);
+            return Of(backend, await ids.ToListAsync(cancellation).ConfigureAwait(false));
+        }
+        catch (DynamoException e)
+        {
+            return new(PersistenceHealthStatus.Unhealthy, e.Message, e);
+        }
+    }
+
+    // At worst degraded, since actors persist without a sequencer.
+    private static PersistenceHealthCheckResult? Of(Backend backend, List<string> blocked)
     {
         var lag = LagOf(backend);
         var failure = backend.Standby?.Failure;
         var isDegraded = lag > SequencerLag.MaxHealthy || failure is DynamoBadRequestException;
         List<string> findings = [];
+        if (blocked.Count > 0) findings.Add(DescriptionOf(blocked));
         if (backend.Purger.Waited is { } waited)
             findings.Add($"the oldest purge has waited for the sequencer for {waited.TotalSeconds:0} s");
         if (lag is { } time)
@@ -36,9 +55,17 @@ internal static class JournalHealth
         }
         if (findings.Count == 0) return null;
         var description = string.Join("; ", findings);
-        return isDegraded || backend.Purger.IsOverdue
+        return isDegraded || blocked.Count > 0 || backend.Purger.IsOverdue
             ? new(PersistenceHealthStatus.Degraded, description, failure)
             : new(PersistenceHealthStatus.Healthy, description);
+    }
+
+    private static string DescriptionOf(List<string> blocked)
+    {
+        var named = string.Join(", ", blocked.Take(MaxNamedIds).Select(id => $"'{id}'"));
+        var more = blocked.Count > MaxNamedIds ? " and more ids" : "";
+        return $"queries miss the new events of {named}{more}, because earlier ones are lost or damaged: "
+            + $"call {nameof(DynamoJournalAdmin)}.{nameof(DynamoJournalAdmin.RepairAsync)}, first as a dry run";
     }
 
     // A standby sees every heartbeat for as long as the journal runs, and the watcher only while there are queries.

@@ -15,6 +15,8 @@ internal sealed record Layout(string Bucket)
     public const string HeadSort = "head";
     public const string NoteSort = "note";
 
+    private const string BlockedKey = "blocked ids";
+
     /// <summary>Begins the keys of heads and batches: <see cref="EventsPrefix"/> or <see cref="OrderPrefix"/>.</summary>
     public string LogPrefix { get; init; } = EventsPrefix;
 
@@ -34,6 +36,9 @@ internal sealed record Layout(string Bucket)
     /// <summary>A copy of the last heartbeat of an order that was retired.</summary>
     public DynamoKey RetiredOrder => new("retired order", Bucket);
 
+    /// <summary>Selects every <see cref="BlockedId"/>.</summary>
+    public DynamoQuery BlockedIds => new(new DynamoKey(BlockedKey, Bucket)) { From = IdPrefix, To = "id!" };
+
     public static long SegmentOf(long sequenceNr) => sequenceNr / SegmentLength;
 
     /// <summary>Selects the items whose sort keys begin with a sequence number within the inclusive bounds.</summary>
@@ -50,11 +55,16 @@ internal sealed record Layout(string Bucket)
 
     public static string IdOfPurge(DynamoItem task) => Encoding.UTF8.GetString(task.Sort.Bytes.Span).Split(' ', 2)[^1];
 
+    public static string IdOfMarker(DynamoItem marker) => Encoding.UTF8.GetString(marker.Sort.Bytes.Span)[IdPrefix.Length..];
+
     public static long TicksOfPurge(DynamoItem task) =>
         long.TryParse(task.Sort.ToString().Split(' ')[0], CultureInfo.InvariantCulture, out var ticks) ? ticks
         : throw new InvalidDataException($"{task.Key} is not the key of a purge");
 
     public DynamoKey Id(string id) => new(IdPrefix + id, Bucket);
+
+    /// <summary>The marker of an id whose new events get no offsets.</summary>
+    public DynamoKey BlockedId(string id) => new(BlockedKey, Bucket) { Sort = IdPrefix + id };
 
     public DynamoKey Segment(string id, long segment) => new($"{LogPrefix}{segment} {id}", Bucket);
 

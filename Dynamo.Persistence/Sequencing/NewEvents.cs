@@ -34,6 +34,9 @@ internal sealed class NewEvents
 
     public bool HasUnread => _confirmed is not null;
 
+    /// <summary>A read has met a hole or a malformed batch, so the events from there on stay unread.</summary>
+    public bool IsDamaged { get; private set; }
+
     /// <summary>The number of pointers that the last read has asked for.</summary>
     public int LastCount { get; private set; }
 
@@ -73,6 +76,7 @@ internal sealed class NewEvents
         {
             // No recovery replays them either, and a repair shows in the feed.
             WarnOfDamage(_log.Records, Id, e);
+            IsDamaged = true;
             _confirmed = null;
         }
     }

@@ -23,6 +23,7 @@ internal sealed class OrderWatcher(IRecords records)
     private bool _isRunning;
     private volatile SequencerLag _lag = new(records);
     private volatile bool _hasLag;
+    private volatile bool _wasUsed;
     private bool _isStalled;
     private long _generation;
     private ReplayStart _wanted = FromStart;
@@ -31,6 +32,9 @@ internal sealed class OrderWatcher(IRecords records)
     /// <summary>The sequencer's lag; null: this process has no query.</summary>
     public TimeSpan? Lag => _hasLag ? _lag.Value : null;
 
+    /// <summary>Whether this process has ever begun a query.</summary>
+    public bool WasUsed => _wasUsed;
+
     /// <summary>The generation of the last sequencer that was seen to advance, and so has stored its cuts.</summary>
     public long Generation => Volatile.Read(ref _generation);
 
@@ -38,6 +42,7 @@ internal sealed class OrderWatcher(IRecords records)
     public Watch Begin(CancellationToken stop)
     {
         var watch = new Watch(this, stop);
+        _wasUsed = true;
         bool wasRunning;
         lock (_lock)
         {

@@ -16,6 +16,7 @@ internal sealed class Sequencer(IRecords records, IEventFeed feed, Term term, in
     private static readonly TimeSpan CheckpointInterval = TimeSpan.FromSeconds(5);
 
     private readonly ProgressTable _progress = new(records, term.Start.Generation);
+    private readonly BlockedIds _blocked = new(records);
     private long _end = term.End;
 
     // The ids whose confirmed events the last round has held back, with their highest numbers.
@@ -38,11 +39,15 @@ internal sealed class Sequencer(IRecords records, IEventFeed feed, Term term, in
         else await ResumeProgressAsync(stop).ConfigureAwait(false);
         var changed = new ChangedIds(feed, records, _passed == "" ? DynamoWatch.Beginning : _passed, stop);
         await using var closing = changed.ConfigureAwait(false);
+        // A restore may have removed a blocked id, which the feed would then never show.
+        var toCheckAgain = await _blocked.LoadAsync().ConfigureAwait(false);
         var busyAt = records.Now;
         while (true)
         {
             stop.ThrowIfCancellationRequested();
             var ids = new SortedSet<string>(_left.Keys, StringComparer.Ordinal);
+            ids.UnionWith(toCheckAgain);
+            toCheckAgain.Clear();
             var point = await changed.AddAsync(ids, new(records.Now, records.UtcTicks, term.StoredBeat)).ConfigureAwait(false);
             await SequenceAsync(ids, point.Start.UtcTicks, stop).ConfigureAwait(false);
             Reach(point);
@@ -76,7 +81,7 @@ internal sealed class Sequencer(IRecords records, IEventFeed feed, Term term, in
         var count = EventMerge.FirstCount(ids.Count);
         var read = await Concurrently.MapAsync(ids, EventMerge.IdsAtOnce, (id, _) => FindAsync(id, count), stop)
             .ConfigureAwait(false);
-        NewEvents[] found = [.. read.OfType<NewEvents>()];
+        NewEvents[] found = [.. read.Select(log => log.Events).OfType<NewEvents>()];
         var merge = new EventMerge(found, IsDue);
         while (await merge.TakeAsync(PointersPerAppend, stop).ConfigureAwait(false) is [_, ..] pointers)
         {
@@ -88,22 +93,26 @@ internal sealed class Sequencer(IRecords records, IEventFeed feed, Term term, in
         }
         foreach (var events in found.Where(events => events.Pointers.Count == 0)) _progress.Advance(events.Id, events.Read);
         _left = found.Where(events => events.Pointers.Count > 0).ToDictionary(events => events.Id, events => events.Highest);
+        var damaged = read.Where(log => log.IsDamaged).Select(log => log.Id);
+        var whole = read.Where(log => log.IsWhole).Select(log => log.Id);
+        await _blocked.UpdateAsync(damaged, whole, stop).ConfigureAwait(false);
 
         // The feed may not have shown all that precedes a later event. One round is enough, whatever its writer's clock says.
         bool IsDue(Pointer pointer) => pointer.Ticks <= beforeTicks || pointer.SequenceNr <= _left.GetValueOrDefault(pointer.Id);
     }
 
-    private async Task<NewEvents?> FindAsync(string id, int count)
+    private async Task<ReadLog> FindAsync(string id, int count)
     {
         try
         {
             var progress = await _progress.GetAsync(id).ConfigureAwait(false);
-            return await NewEvents.FindAsync(new(records, id), progress, count, WarnOfPurged).ConfigureAwait(false);
+            var events = await NewEvents.FindAsync(new(records, id), progress, count, WarnOfPurged).ConfigureAwait(false);
+            return new(id, events, IsUnreadable: false);
         }
         catch (InvalidDataException e)
         {
             NewEvents.WarnOfDamage(records, id, e);
-            return null;
+            return new(id, Events: null, IsUnreadable: true);
         }
     }
 
@@ -135,5 +144,16 @@ internal sealed class Sequencer(IRecords records, IEventFeed feed, Term term, in
         if (_passed == "") return;
         term.Checkpoint(_end, _passed);
         _savedAt = records.Now;
+    }
+
+    /// <summary>What a round has read of one id.</summary>
+    /// <param name="Id">The persistence id.</param>
+    /// <param name="Events">Null: the log has nothing new, or is unreadable.</param>
+    /// <param name="IsUnreadable">Not even the end of the log could be read.</param>
+    private readonly record struct ReadLog(string Id, NewEvents? Events, bool IsUnreadable)
+    {
+        public bool IsDamaged => IsUnreadable || Events is { IsDamaged: true };
+
+        public bool IsWhole => !IsDamaged && Events is not { HasUnread: true };
     }
 }

@@ -58,6 +58,26 @@ public sealed class AdminTests(SharedCluster cluster) : PluginTest(cluster, "seq
     }
 
     [Fact]
+    public async Task An_id_that_gets_no_offsets_degrades_the_health_until_the_repair()
+    {
+        var list = new EventList("w", [new(2, Backend.Records.UtcTicks, "", Backend.Codec.Serialize("b"), [])]);
+        await Cluster.Nodes.SetFeedAsync(Bucket, null);
+        await Backend.Writers.AppendAsync("holed", "w", [new(1, 1, new EventList("w", []).Encode())], default);
+        await Backend.Writers.AppendAsync("holed", "w", [new(2, 2, list.Encode())], default);
+        await LoseAsync(Backend.Records.Layout.KeyOf("holed", 1, 1));
+        await Cluster.Nodes.SetFeedAsync(Bucket, TimeSpan.FromHours(1));
+        Assert.Empty(await AllAsync(0));
+
+        var health = await HealthAsync();
+        Assert.Equal(PersistenceHealthStatus.Degraded, health.Status);
+        Assert.Matches("'holed'.*RepairAsync", health.Description);
+
+        await Admin.RepairAsync(new() { SnapshotSequenceNrOf = _ => Task.FromResult(1L) });
+        Assert.Equal("b", Assert.Single(await AllAsync(0)).Event);
+        Assert.Equal(PersistenceHealthStatus.Healthy, (await HealthAsync()).Status);
+    }
+
+    [Fact]
     public async Task An_unreadable_event_is_named_and_a_query_goes_on_behind_it()
     {
         var list = new EventList("w", [new(1, Backend.Records.UtcTicks, "", new(4711, "", [1]), [])]);
@@ -90,6 +110,9 @@ public sealed class AdminTests(SharedCluster cluster) : PluginTest(cluster, "seq
             await Cluster.Nodes.SetFeedAsync(Bucket, retention);
         Assert.Null(await feed.ContinueAsync(page.Cursor, default));
     }
+
+    private Task<PersistenceHealthCheckResult> HealthAsync() =>
+        Akka.Persistence.Persistence.Instance.Apply(Sys).CheckJournalHealthAsync(DynamoPersistence.JournalId);
 
     private async Task LoseAsync(params DynamoKey[] keys)
     {

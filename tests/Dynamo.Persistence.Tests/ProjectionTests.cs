@@ -2,6 +2,7 @@ using Akka.Persistence.Query;
 using Dynamo.Client;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Sequencing;
+using Dynamo.Persistence.Store;
 
 namespace Dynamo.Persistence.Tests;
 
@@ -46,6 +47,24 @@ public sealed class ProjectionTests
             Assert.Contains("has skipped 2 events", warning, StringComparison.Ordinal);
             Assert.EndsWith($"event 2 of 'a' at offset {saved + 1}", warning, StringComparison.Ordinal);
         });
+    });
+
+    [Fact]
+    public void The_wait_of_a_purge_does_not_include_the_downtime_of_the_application() => _records.Run(async () =>
+    {
+        await DeleteWithoutSequencerAsync();
+        await _records.PauseAsync(TimeSpan.FromHours(1), default);
+        _records.Warnings.Clear();
+        var restarted = new Process(_records, "a", PurgeDelay, _feed).Purger;
+
+        await restarted.PurgeDueAsync();
+        Assert.InRange(restarted.Waited!.Value.TotalSeconds, 0, 1);
+        Assert.Empty(_records.Warnings);
+
+        await _records.PauseAsync(60_000);
+        await restarted.PurgeDueAsync();
+        Assert.True(restarted.IsOverdue);
+        Assert.Single(_records.Warnings);
     });
 
     [Theory]
@@ -204,6 +223,40 @@ public sealed class ProjectionTests
             Assert.Equal("a2 a3", await _site.TextAsync(before[0].Offset));
             await Assert.ThrowsAsync<DynamoCursorExpiredException>(() => _site.TextAsync(before[2].Offset));
         });
+    });
+
+    [Theory]
+    [InlineData("repair")]
+    [InlineData("deletion")]
+    [InlineData("arrival")]
+    [InlineData("restore")]
+    public void A_damaged_id_stays_marked_across_sequencers_until_its_hole_is_gone(string cure) => _records.Run(async () =>
+    {
+        var removeId = _records.BackUp(key => Layout.IdIn(key) == "a");
+        foreach (var id in (string[])["a", "a", "a", "b"]) await _site.WriteAsync(id);
+        var second = _records.Layout.KeyOf("a", first: 2, epoch: 1);
+        var lost = _records.Peek(second);
+        await _records.DeleteAsync(second, lost.Context);
+        for (var terms = 0; terms < 2; terms++)
+        {
+            await _site.WithSequencerAsync(() => _records.PauseAsync(12_000));
+            Assert.Equal("a", Assert.Single(await BlockedIds.ListAsync(_records).ToListAsync()));
+        }
+
+        await _site.WithSequencerAsync(async () =>
+        {
+            await _site.TextAsync();
+            if (cure == "repair") await new LogRepair(_actor.Log, () => Task.FromResult(2L)).RunAsync();
+            if (cure == "deletion") await _actor.DeleteAsync(2);
+            if (cure == "arrival") await _records.PutAsync(second, lost.Values[0], default);
+            await _site.TextAsync();
+        });
+        if (cure == "restore")
+        {
+            removeId();
+            await _site.WithSequencerAsync(() => _site.TextAsync());
+        }
+        Assert.Empty(await BlockedIds.ListAsync(_records).ToListAsync());
     });
 
     [Fact]
