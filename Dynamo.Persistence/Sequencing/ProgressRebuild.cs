@@ -38,8 +38,8 @@ internal sealed class ProgressRebuild(IRecords records, Term term, ProgressTable
         var cuts = stored.UpTo(term.End) with { Generation = term.Start.Generation };
         var log = term.Order.Log;
         var head = (await log.GetHeadAsync().ConfigureAwait(false)).Head;
-        var holes = cuts.Kept(1, term.End).ToAsyncEnumerable()
-            .SelectMany(range => log.HolesAsync(head, range, _ => stop.ThrowIfCancellationRequested()));
+        var covering = head;
+        var holes = cuts.Kept(1, term.End).ToAsyncEnumerable().SelectMany(range => log.HolesAsync(head, range, Visit));
         if (await holes.Take(1).ToListAsync(stop).ConfigureAwait(false) is [var hole])
         {
             cuts = cuts.With(new(hole.First, term.End));
@@ -47,8 +47,16 @@ internal sealed class ProgressRebuild(IRecords records, Term term, ProgressTable
                 $"the order of events in the bucket {records.Layout.Bucket} lacks position {hole.First}: its last "
                 + $"{term.End - hole.First + 1} offsets are void, and their events get new ones");
         }
+        // The head may be older than its batches. A reader would then not look back far enough for a long one.
+        if (covering != head) await log.MergeHeadAsync(covering).ConfigureAwait(false);
         await records.PutAsync(records.Layout.Cuts, cuts.Encode(), context).ConfigureAwait(false);
         return cuts;
+
+        void Visit(BatchItem item)
+        {
+            stop.ThrowIfCancellationRequested();
+            covering = covering.Covering(item.Batch);
+        }
     }
 
     private async Task<Progress> ProgressOfAsync(Placed[] ofId)

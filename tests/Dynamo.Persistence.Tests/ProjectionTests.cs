@@ -225,12 +225,33 @@ public sealed class ProjectionTests
         });
     });
 
+    [Fact]
+    public void An_offset_in_a_long_batch_stays_valid_under_an_older_head_of_the_order() => _records.Run(async () =>
+    {
+        const int count = 40;
+        var restoreHead = () => { };
+        await _site.WithSequencerAsync(async () =>
+        {
+            await _site.WriteAsync("a");
+            await _site.TextAsync();
+            restoreHead = _records.BackUp(key => ModelSite.IsIn(key, "order ") && key.Sort == Layout.HeadSort);
+            await _site.WriteAsync("b", count);
+            await _site.TextAsync();
+        });
+        var pointers = await _site.PointersAsync();
+        restoreHead();
+        _feed.Origin++;
+
+        var offset = pointers[^2].Offset;
+        await _site.WithSequencerAsync(async () => Assert.Equal($"b{count}", await _site.TextAsync(offset)));
+    });
+
     [Theory]
     [InlineData("repair")]
     [InlineData("deletion")]
     [InlineData("arrival")]
     [InlineData("restore")]
-    public void A_damaged_id_stays_marked_across_sequencers_until_its_hole_is_gone(string cure) => _records.Run(async () =>
+    public void A_damaged_id_stays_marked_across_sequencers_until_it_is_whole(string cure) => _records.Run(async () =>
     {
         var removeId = _records.BackUp(key => Layout.IdIn(key) == "a");
         foreach (var id in (string[])["a", "a", "a", "b"]) await _site.WriteAsync(id);
