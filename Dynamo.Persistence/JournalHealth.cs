@@ -7,7 +7,7 @@ using Dynamo.Persistence.Sequencing;
 
 namespace Dynamo.Persistence;
 
-/// <summary>Reports blocked ids, waiting purges and the sequencer's lag in the health check, and the lag as a metric.</summary>
+/// <summary>Reports blocked ids, waiting purges and the sequencer's lag in the health check and a metric.</summary>
 internal static class JournalHealth
 {
     private const int MaxNamedIds = 10;

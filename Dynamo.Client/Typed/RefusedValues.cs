@@ -54,8 +54,7 @@ internal sealed class RefusedValues
         if (_first is null) return;
         var more = _count > MaxNamed ? $" and {_count - MaxNamed} more" : "";
         var keys = string.Join(", ", _named) + more;
-        throw new NotSupportedException(
-            $"the codec refused the values of {keys}. The other keys have their own results. {_named[0]}: {_first.Message}",
-            _first);
+        var message = $"the codec refused the values of {keys}. The other keys have their own results.";
+        throw new NotSupportedException($"{message} {_named[0]}: {_first.Message}", _first);
     }
 }

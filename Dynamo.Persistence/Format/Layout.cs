@@ -55,7 +55,8 @@ internal sealed record Layout(string Bucket)
 
     public static string IdOfPurge(DynamoItem task) => Encoding.UTF8.GetString(task.Sort.Bytes.Span).Split(' ', 2)[^1];
 
-    public static string IdOfMarker(DynamoItem marker) => Encoding.UTF8.GetString(marker.Sort.Bytes.Span)[IdPrefix.Length..];
+    public static string IdOfMarker(DynamoItem marker) =>
+        Encoding.UTF8.GetString(marker.Sort.Bytes.Span)[IdPrefix.Length..];
 
     public static long TicksOfPurge(DynamoItem task) =>
         long.TryParse(task.Sort.ToString().Split(' ')[0], CultureInfo.InvariantCulture, out var ticks) ? ticks

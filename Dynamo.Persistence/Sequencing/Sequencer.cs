@@ -106,7 +106,8 @@ internal sealed class Sequencer(IRecords records, IEventFeed feed, Term term, in
         try
         {
             var progress = await _progress.GetAsync(id).ConfigureAwait(false);
-            var events = await NewEvents.FindAsync(new(records, id), progress, count, WarnOfPurged).ConfigureAwait(false);
+            var events = await NewEvents.FindAsync(new(records, id), progress, count, WarnOfPurged)
+                .ConfigureAwait(false);
             return new(id, events, IsUnreadable: false);
         }
         catch (InvalidDataException e)

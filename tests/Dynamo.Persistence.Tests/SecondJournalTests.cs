@@ -19,7 +19,8 @@ public sealed class SecondJournalTests(SharedCluster cluster) : PluginTest(clust
     public async Task A_repair_refuses_if_the_default_store_and_the_journal_s_bucket_disagree(long inDefaultStore)
     {
         await WriteAndPurgeAsync();
-        if (inDefaultStore > 0) await SaveSnapshotAsync(Backends.Of(Sys).Named(DynamoPersistence.JournalId), inDefaultStore);
+        var defaultStore = Backends.Of(Sys).Named(DynamoPersistence.JournalId);
+        if (inDefaultStore > 0) await SaveSnapshotAsync(defaultStore, inDefaultStore);
 
         var refusal = await Assert.ThrowsAsync<ConfigurationException>(() => Admin.RepairAsync(new()));
 
@@ -33,7 +34,8 @@ public sealed class SecondJournalTests(SharedCluster cluster) : PluginTest(clust
         await WriteAndPurgeAsync();
 
         var ofOwnStore = await Admin.RepairAsync(new() { SnapshotPluginId = SnapshotStoreId });
-        var ofDefaultStore = await Admin.RepairAsync(new() { SnapshotPluginId = DynamoPersistence.SnapshotStoreId, DryRun = true });
+        var ofDefaultStore = await Admin.RepairAsync(
+            new() { SnapshotPluginId = DynamoPersistence.SnapshotStoreId, DryRun = true });
 
         Assert.Empty(ofOwnStore.Actors);
         Assert.Equal(0, Assert.Single(ofDefaultStore.Actors).KeptTo);
@@ -42,7 +44,10 @@ public sealed class SecondJournalTests(SharedCluster cluster) : PluginTest(clust
 
     private static string NewPlugins() => $$"""
         {{JournalId}} { class = "Dynamo.Persistence.DynamoJournal, Dynamo.Persistence", bucket = b{{Guid.NewGuid():n}} }
-        {{SnapshotStoreId}} { class = "Dynamo.Persistence.DynamoSnapshotStore, Dynamo.Persistence", journal = "{{JournalId}}" }
+        {{SnapshotStoreId}} {
+          class = "Dynamo.Persistence.DynamoSnapshotStore, Dynamo.Persistence"
+          journal = "{{JournalId}}"
+        }
         """;
 
     private static Task SaveSnapshotAsync(Backend store, long sequenceNr) =>

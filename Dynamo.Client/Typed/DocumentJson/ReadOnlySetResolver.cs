@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Dynamo.Client.Typed.DocumentJson;
@@ -14,12 +15,15 @@ internal sealed class ReadOnlySetResolver(IJsonTypeInfoResolver inner) : IJsonTy
         var isSet = type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IReadOnlySet<>);
         // With a converter of the application, the contract is of another kind.
         if (!isSet || contract?.Kind != JsonTypeInfoKind.Enumerable) return contract;
+        // The new contract could not read a set that has an $id, or refers to one.
+        if (options.ReferenceHandler is { } handler && handler != ReferenceHandler.IgnoreCycles) return contract;
 
-        var create = typeof(ReadOnlySetResolver).GetMethod(nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!;
+        var create =
+            typeof(ReadOnlySetResolver).GetMethod(nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!;
         return (JsonTypeInfo?)create.MakeGenericMethod(type.GenericTypeArguments).Invoke(null, [options]);
     }
 
-    // A converter would hide the elements from the check of the model, and from the tracking of references.
+    // A converter would hide the elements from the check of the model.
     private static JsonTypeInfo<IReadOnlySet<T>> Create<T>(JsonSerializerOptions options) =>
         JsonMetadataServices.CreateImmutableEnumerableInfo<IReadOnlySet<T>, T>(
             options, new JsonCollectionInfoValues<IReadOnlySet<T>>(), static elements => elements.ToHashSet());

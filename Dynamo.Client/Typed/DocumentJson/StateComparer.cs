@@ -79,7 +79,10 @@ internal sealed class StateComparer
         }
         if (layout.Kind == StateKind.Json) return DifferenceUnless(HaveEqualJson(original, copy));
         if (layout.Kind == StateKind.Converted)
-            return DifferenceUnless(original.Equals(copy) || IsSameLocalMoment(original, copy) || HaveEqualJson(original, copy));
+        {
+            var isEqual = original.Equals(copy) || IsSameLocalMoment(original, copy) || HaveEqualJson(original, copy);
+            return DifferenceUnless(isEqual);
+        }
         if (!layout.Type.IsValueType && !_visited.Add(new Pair(original, copy))) return null;
 
         RuntimeHelpers.EnsureSufficientExecutionStack();
@@ -103,7 +106,8 @@ internal sealed class StateComparer
     {
         // Iterators and read-only wrappers cannot be deserialized, so their elements are read one by one.
         var isSequence = layout is { Kind: StateKind.Collection, Fields: [] } && json.ValueKind == JsonValueKind.Array;
-        if (isSequence && layout.EnumeratesInPart && !IsEmpty(original)) return StateDifference.NotEnumerated(layout.Type);
+        if (isSequence && layout.EnumeratesInPart && !IsEmpty(original))
+            return StateDifference.NotEnumerated(layout.Type);
         object? copy;
         try
         {

@@ -37,9 +37,12 @@ internal enum StateKind
 /// <param name="Events">The fields that hold the subscribers of events.</param>
 internal sealed record StateLayout(Type Type, StateKind Kind, StateField[] Fields, StateField[] Events)
 {
-    /// <summary>Whether the collection enumerates only its values, as a group does, or only its keys.</summary>
-    public bool EnumeratesInPart { get; } = Type.IsAssignableTo(typeof(NameObjectCollectionBase))
-        || Array.Exists(Type.GetInterfaces(), one => one.IsGenericType && one.GetGenericTypeDefinition() == typeof(IGrouping<,>));
+    /// <summary>Whether a collection of the framework enumerates only its values, or only its keys.</summary>
+    public bool EnumeratesInPart { get; } = StateLayouts.IsFramework(Type)
+        && (Type.IsAssignableTo(typeof(NameObjectCollectionBase)) || Array.Exists(Type.GetInterfaces(), IsGroup));
+
+    private static bool IsGroup(Type type) =>
+        type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IGrouping<,>);
 }
 
 /// <param name="Info">The field.</param>
@@ -49,7 +52,7 @@ internal sealed record StateField(FieldInfo Info, string Name, StateDifference D
 
 /// <summary>Finds and caches the <see cref="StateLayout"/> of each type under one set of serializer options.</summary>
 /// <param name="options">The codec's options.</param>
-/// <param name="comparedByJson">The types of <see cref="StateKind.Json"/>, or their base types or generic definitions.</param>
+/// <param name="comparedByJson">The types that the application has named for <see cref="StateKind.Json"/>.</param>
 internal sealed class StateLayouts(JsonSerializerOptions options, HashSet<Type> comparedByJson)
 {
     private const BindingFlags Declared =
@@ -100,7 +103,8 @@ internal sealed class StateLayouts(JsonSerializerOptions options, HashSet<Type> 
     // This chooses only the message of a refusal, and never whether a value is refused.
     private static StateDifference DifferenceIn(string name, JsonTypeInfo? owner)
     {
-        var member = owner?.Properties.FirstOrDefault(property => (property.AttributeProvider as MemberInfo)?.Name == name);
+        var member = owner?.Properties
+            .FirstOrDefault(property => (property.AttributeProvider as MemberInfo)?.Name == name);
         if (member is null) return StateDifference.OfUnstoredField;
         var isRead = member.Set is not null
             || member.AssociatedParameter is not null
@@ -120,7 +124,9 @@ internal sealed class StateLayouts(JsonSerializerOptions options, HashSet<Type> 
         foreach (var (field, property) in FieldsOf(type))
         {
             var name = property?.Name ?? field.Name;
-            var difference = kind == StateKind.Collection ? StateDifference.OfCollectionField : DifferenceIn(name, contract);
+            var difference = kind == StateKind.Collection
+                ? StateDifference.OfCollectionField
+                : DifferenceIn(name, contract);
             var state = new StateField(field, name, difference);
             if (field.FieldType.IsAssignableTo(typeof(Delegate)))
             {

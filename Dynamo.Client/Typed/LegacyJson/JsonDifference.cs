@@ -53,7 +53,8 @@ internal static class JsonDifference
                 if (wasAddedOrRemoved) continue;
                 return Step(name);
             }
-            var path = Find(field, copied, repeats.GetValueOrDefault(name, field), storedFields.GetValueOrDefault(name));
+            var repeated = repeats.GetValueOrDefault(name, field);
+            var path = Find(field, copied, repeated, storedFields.GetValueOrDefault(name));
             if (path is not null) return Step(name) + path;
         }
         return null;

@@ -7,6 +7,10 @@ namespace Dynamo.Client.Typed.LegacyJson;
 /// <summary>Reads a document back before it is stored, and refuses it unless the restored members come back equal.</summary>
 internal static class JsonWriteCheck
 {
+    // The application's options have already judged the bytes.
+    private static readonly JsonDocumentOptions Lenient =
+        new() { MaxDepth = int.MaxValue, CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
+
     /// <param name="value">The root of the document.</param>
     /// <param name="json">The bytes that would be stored.</param>
     /// <param name="contract">The contract that wrote them.</param>
@@ -27,7 +31,7 @@ internal static class JsonWriteCheck
 
         if (WritesSameBytes(copy, contract, json)) return;
         var comparing = shapes.Comparing.GetTypeInfo(contract.Type);
-        var stored = JsonElement.Parse(json, new() { MaxDepth = int.MaxValue, CommentHandling = JsonCommentHandling.Skip });
+        var stored = JsonElement.Parse(json, Lenient);
         if (DifferenceOf(value, copy, comparing, stored) is not { } path) return;
         // What the model's own IJsonOnDeserialized changes is no loss.
         var untouched = TryRead(json, shapes.ReadingWithoutCallbacks.GetTypeInfo(contract.Type), out _);

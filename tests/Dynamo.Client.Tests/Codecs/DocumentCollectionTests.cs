@@ -64,6 +64,14 @@ public sealed class DocumentCollectionTests
     }
 
     [Fact]
+    public void A_read_only_set_is_refused_if_the_options_preserve_references()
+    {
+        var options = new JsonSerializerOptions { ReferenceHandler = ReferenceHandler.Preserve };
+
+        Assert.Throws<NotSupportedException>(() => DynamoCodec.Document<IReadOnlySet<string>>(options));
+    }
+
+    [Fact]
     public void Rows_that_share_an_object_cost_about_as_much_as_rows_that_do_not()
     {
         const int Rows = 60_000;

@@ -27,7 +27,8 @@ public sealed class LiveValueTests
     [MemberData(nameof(ChangeNames))]
     public void The_old_codecs_store_the_snapshot(string change)
     {
-        IDynamoCodec<Stats>[] codecs = [DynamoCodec.WebJson<Stats>(), DynamoCodec.Json<Stats>(new JsonSerializerOptions())];
+        IDynamoCodec<Stats>[] codecs =
+            [DynamoCodec.WebJson<Stats>(), DynamoCodec.Json<Stats>(new JsonSerializerOptions())];
         foreach (var codec in codecs)
         {
             var read = codec.Decode(codec.Encode(Stats.ChangedBy(Changes[change])));
@@ -63,7 +64,9 @@ public sealed class LiveValueTests
     [Fact]
     public void A_member_that_follows_the_clock_is_no_change()
     {
-        var refusal = Assert.Throws<NotSupportedException>(() => DynamoCodec.Document<Session>().Encode(new Session().Touch()));
+        var session = new Session().Touch();
+
+        var refusal = Assert.Throws<NotSupportedException>(() => DynamoCodec.Document<Session>().Encode(session));
         Assert.Contains("Session._touches", refusal.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("changed during the write", refusal.Message, StringComparison.Ordinal);
     }
