@@ -23,7 +23,8 @@ public sealed class BurstExecutorConfigurator(Config config, IDispatcherPrerequi
 /// Runs turns from one queue on one thread while that keeps up, and on further threads when turns gather: waking a thread for a turn costs more than most turns
 /// do.
 /// </summary>
-internal sealed class BurstExecutor(string id, int maxThreads, int backlog = BurstExecutor.UsualBacklog) : ExecutorService(id)
+internal sealed class BurstExecutor(string id, int maxThreads, int backlog = BurstExecutor.UsualBacklog)
+    : ExecutorService(id), IThreadPoolWorkItem
 {
     /// <summary>Waiting turns per running thread before another thread is woken.</summary>
     public const int UsualBacklog = 64;
@@ -50,6 +51,14 @@ internal sealed class BurstExecutor(string id, int maxThreads, int backlog = Bur
     {
     }
 
+    // The executor is its own work item, so that waking a thread allocates nothing.
+    void IThreadPoolWorkItem.Execute()
+    {
+        var isOuter = Burst.TryBegin();
+        RunTurns();
+        if (isOuter) Burst.End();
+    }
+
     private void Wake()
     {
         var threads = Volatile.Read(ref _threads);
@@ -58,14 +67,28 @@ internal sealed class BurstExecutor(string id, int maxThreads, int backlog = Bur
             var seen = Interlocked.CompareExchange(ref _threads, threads + 1, threads);
             if (seen == threads)
             {
-                Burst.Later(new Worker(this));
+                StartThread();
                 return;
             }
             threads = seen;
         }
     }
 
-    private void Run(Worker worker)
+    private void StartThread()
+    {
+        try
+        {
+            Burst.Later(this);
+        }
+        // A queue could not grow. While a thread is counted that never started, no later turn would wake one.
+        catch (OutOfMemoryException)
+        {
+            Interlocked.Decrement(ref _threads);
+            throw;
+        }
+    }
+
+    private void RunTurns()
     {
         for (var i = 0; i < TurnsAtATime; i++)
         {
@@ -77,16 +100,6 @@ internal sealed class BurstExecutor(string id, int maxThreads, int backlog = Bur
             }
             turn.Run();
         }
-        Burst.Later(worker);
-    }
-
-    private sealed class Worker(BurstExecutor executor) : IThreadPoolWorkItem
-    {
-        public void Execute()
-        {
-            var isOuter = Burst.TryBegin();
-            executor.Run(this);
-            if (isOuter) Burst.End();
-        }
+        Burst.Later(this);
     }
 }

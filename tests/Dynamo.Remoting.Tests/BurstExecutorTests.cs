@@ -7,6 +7,29 @@ namespace Dynamo.Remoting.Tests;
 public sealed class BurstExecutorTests
 {
     [Fact]
+    public void Waking_a_thread_needs_no_memory()
+    {
+        var executor = new BurstExecutor("test", maxThreads: 1);
+        var runs = 0;
+        var turn = new Turn(() => runs++);
+        var allocated = 0L;
+
+        // The first round lets the queues grow.
+        for (var round = 0; round < 2; round++)
+        {
+            Burst.Run(() =>
+            {
+                var before = GC.GetAllocatedBytesForCurrentThread();
+                executor.Execute(turn);
+                allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+            });
+        }
+
+        Assert.Equal(2, runs);
+        Assert.Equal(0, allocated);
+    }
+
+    [Fact]
     public async Task Every_turn_runs_once_whichever_thread_queues_it()
     {
         const int askers = 4;
