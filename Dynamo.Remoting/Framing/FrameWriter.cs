@@ -28,7 +28,7 @@ internal sealed class FrameWriter(Wire wire, SocketTransportSettings settings, R
     public InFlightBudget.Lease? Lease { get; set; }
 
     /// <param name="mark">The frame is taken if fewer bytes wait.</param>
-    /// <returns>False when the frame was not taken: too much waits, memory has run out, or the connection is closing.</returns>
+    /// <returns>False, and nothing is taken: too much waits, memory has run out, or the connection is closing.</returns>
     public bool Write(OutgoingFrame frame, long mark)
     {
         var size = FrameFormat.HeaderSize + frame.Length;

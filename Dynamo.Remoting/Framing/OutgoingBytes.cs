@@ -25,7 +25,7 @@ internal sealed class OutgoingBytes(bool bigEndian)
 
     public bool IsEmpty => Frames == 0;
 
-    /// <summary>Appends a whole frame or nothing. The peer would complete a partial frame with the bytes of the next ones.</summary>
+    /// <summary>Appends a whole frame or nothing. The peer would complete a partial frame with the next ones.</summary>
     /// <returns>False: there is no memory for the frame.</returns>
     public bool TryAppend(OutgoingFrame frame)
     {

@@ -92,7 +92,7 @@ public class BackPressureTests() : TransportTest(flushWait: "2s")
         return taken;
     }
 
-    /// <summary>Two values of a message, which fail as an allocation does once they have been read so many times.</summary>
+    /// <summary>Two values of a message, which fail as an allocation does after so many reads.</summary>
     private sealed class ScarceValues(int reads) : IReadOnlyList<(int, ReadOnlyMemory<byte>)>
     {
         public int Count => 2;
