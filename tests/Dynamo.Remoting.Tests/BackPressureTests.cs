@@ -61,7 +61,7 @@ public class BackPressureTests() : TransportTest(flushWait: "2s")
         });
 
         for (var i = 0; i < attempts; i++) AssertNumbered(i, 100, await inbox.Next());
-        Assert.Equal([1, 7, 7, 2, 3], (await inbox.Next()).ToByteArray());
+        Assert.Equal([1, 0, 0, 2, 3], (await inbox.Next()).ToByteArray());
         Until(() => handle.Waiting == 0);
     }
 
@@ -71,7 +71,7 @@ public class BackPressureTests() : TransportTest(flushWait: "2s")
         {
             return handle.TryWrite(new OutgoingFrame([1], new DirectBytes([2], values), [3]));
         }
-        catch (InsufficientMemoryException)
+        catch (OutOfMemoryException)
         {
             return false;
         }
@@ -92,13 +92,14 @@ public class BackPressureTests() : TransportTest(flushWait: "2s")
         return taken;
     }
 
-    /// <summary>Two values of a message, which fail as an allocation does after so many reads.</summary>
+    /// <summary>Two values of a message, which ask for an impossibly large array after so many reads.</summary>
     private sealed class ScarceValues(int reads) : IReadOnlyList<(int, ReadOnlyMemory<byte>)>
     {
+        private int _readsLeft = reads;
+
         public int Count => 2;
 
-        public (int, ReadOnlyMemory<byte>) this[int index] =>
-            reads-- > 0 ? (0, new byte[] { 7 }) : throw new InsufficientMemoryException();
+        public (int, ReadOnlyMemory<byte>) this[int index] => (0, new byte[_readsLeft-- > 0 ? 1 : int.MaxValue]);
 
         public IEnumerator<(int, ReadOnlyMemory<byte>)> GetEnumerator() =>
             Enumerable.Range(0, Count).Select(index => this[index]).GetEnumerator();
