@@ -83,7 +83,8 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     private static Opinion OpinionOf(NodeId source, ClusterState state, IEnumerable<NodeId> unreachable)
     {
         ImmutableHashSet<NodeId> down = [.. unreachable];
-        var (present, seen) = (0, 0);
+        // A founder that has lost its disk and reaches no peer is the only member that it knows.
+        var (present, seen) = (state.UnmetOwners.Count(), 0);
         foreach (var member in state.Present)
         {
             present++;
