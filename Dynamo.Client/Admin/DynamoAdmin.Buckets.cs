@@ -76,7 +76,10 @@ public sealed partial class DynamoAdmin
     }
 
     /// <summary>Makes each key of an empty bucket a linearizable register, or an ordinary key again.</summary>
-    /// <remarks>Every member must respond. After a failure, the same call resumes the switch.</remarks>
+    /// <remarks>
+    /// Every member must respond, unless the option has this value already. After a failure, the same call resumes the
+    /// switch.
+    /// </remarks>
     /// <exception cref="DynamoBadRequestException">The bucket has keys, or the feature level is below 0.11.0.</exception>
     /// <exception cref="DynamoUnavailableException">A member did not respond in time.</exception>
     public Task SetLinearizableAsync(

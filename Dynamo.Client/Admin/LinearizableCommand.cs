@@ -35,6 +35,7 @@ internal sealed class LinearizableCommand(
     {
         var here = await nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         await ValidateAsync(here, others).ConfigureAwait(false);
+        if (await RepeatAsync(here, others).ConfigureAwait(false) is { } repeated) return repeated;
         if (isOn) await PatchAsync(WithSite(here, WithQuorums(here, others)), steps).ConfigureAwait(false);
         here = await SwitchAsync().ConfigureAwait(false);
         steps.Done($"bucket {bucket} {Flag}");
@@ -55,6 +56,27 @@ internal sealed class LinearizableCommand(
             throw Unreached(down);
         await RequireEmptyAsync(here).ConfigureAwait(false);
     }
+
+    /// <summary>
+    /// If the option has its value already, only the reachable members confirm that, as for any other option.
+    /// </summary>
+    /// <returns>Null: the option must be switched.</returns>
+    private async Task<ChangedBucket?> RepeatAsync(ClusterDirectory here, BucketPatch others)
+    {
+        if (!IsSwitched(here)) return null;
+        var spread = new StateSpread(nodes, contact, timeout, cancellation);
+        here = await spread.UntilAsync(Agree, timeout).ConfigureAwait(false);
+        if (!IsSwitched(here)) return null;
+        if (isOn) here = await AfterMoveAsync(here).ConfigureAwait(false);
+        if (!others.IsEmpty) return await _patcher.RunAsync(others, change: null).ConfigureAwait(false);
+        var saved = await spread.SaveAsync(here, SavedChange.OfBucket(here.State, bucket, setsSites: false))
+            .ConfigureAwait(false);
+        return new ChangedBucket(here, bucket, [.. spread.Unreached.Union(saved.Skipped)]);
+    }
+
+    // An explicit off is recorded, so that a restore does not turn the option on.
+    private bool IsSwitched(ClusterDirectory here) =>
+        here.State.LinearizabilityOf(bucket) == Target && VersionIn(here) > 0;
 
     // A new N may not fit the bucket's former quorums.
     private BucketPatch WithQuorums(ClusterDirectory here, BucketPatch others)
@@ -80,9 +102,8 @@ internal sealed class LinearizableCommand(
         for (var step = 0; step < MaxSteps; step++)
         {
             var here = await SavedByAllAsync().ConfigureAwait(false);
+            if (IsSwitched(here)) return here;
             var current = here.State.LinearizabilityOf(bucket);
-            // An explicit off is recorded, so that a restore does not turn the option on.
-            if (current == Target && VersionIn(here) > 0) return here;
             if (current == Turning) await FinishAsync(here).ConfigureAwait(false);
             else await OrderAsync(here, current == Origin ? Turning : Target).ConfigureAwait(false);
         }
