@@ -9,17 +9,20 @@ internal sealed record BucketSizesDocument(IReadOnlyList<BucketSizeDocument> Buc
 /// <param name="TtlMs">The default TTL; 0: none.</param>
 /// <param name="FeedRetentionMs">Absent: the bucket has no feed.</param>
 /// <param name="IndexEntries">True: the bucket holds the entries of indexes, and no user's keys. Otherwise absent.</param>
+/// <param name="Linearizable">True: the bucket is linearizable, so its keys have no siblings. Otherwise absent.</param>
 internal sealed record BucketSizeDocument(
     string Bucket, long Keys, long Bytes, int N, int R, int W, int PR, int PW, int DW, string Conflicts, long TtlMs,
-    long? FeedRetentionMs, bool? IndexEntries)
+    long? FeedRetentionMs, bool? IndexEntries, bool? Linearizable)
 {
-    public static BucketSizeDocument Of(BucketUsage usage, BucketOptions options, TimeSpan? feedRetention, bool holdsEntries)
+    public static BucketSizeDocument Of(
+        BucketUsage usage, BucketOptions options, TimeSpan? feedRetention, bool holdsEntries, bool isLinearizable)
     {
         var (n, r, w, pr, pw, dw) = options.Quorum;
         var conflicts = ConflictWords.Of(options.Conflicts);
         var feedMs = (long?)feedRetention?.TotalMilliseconds;
         return new(
-            usage.Bucket, usage.Keys, usage.Bytes, n, r, w, pr, pw, dw, conflicts, options.TtlMs, feedMs, holdsEntries ? true : null);
+            usage.Bucket, usage.Keys, usage.Bytes, n, r, w, pr, pw, dw, conflicts, options.TtlMs, feedMs,
+            holdsEntries ? true : null, isLinearizable ? true : null);
     }
 }
 

@@ -5,6 +5,7 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Client.DataTypes;
 using Dynamo.Core.Indexes;
+using Dynamo.Core.Membership;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Requests;
@@ -50,7 +51,8 @@ internal sealed class BrowseRoutes(NodeAccess node)
             .OrderBy(usage => usage.Bucket, StringComparer.Ordinal)
             .Select(usage => BucketSizeDocument.Of(
                 usage, cluster.Bucket(usage.Bucket).Options, cluster.FeedRetentionOf(usage.Bucket),
-                IndexBucket.Is(usage.Bucket, cluster.Directory.State, cluster.Name)));
+                IndexBucket.Is(usage.Bucket, cluster.Directory.State, cluster.Name),
+                cluster.Directory.State.IsLinearizable(usage.Bucket)));
         var silent = sizes.Skipped.Select(member => member.Name);
         await Answer.JsonAsync(http, new([.. buckets], [.. silent]), HttpJson.Plain.BucketSizesDocument);
     }

@@ -65,7 +65,7 @@ internal static class BucketCommand
             JsonLine.Print(json => json.WriteFields(BucketDocument.Of(name, result, scope)));
             return;
         }
-        Print(name, result.Version, result.Options);
+        Print(name, result.Version, result.Options, result.State.IsLinearizable(name));
         foreach (var (option, value) in RegisterOption.InForce(result.State, name))
         {
             var text = option.Type switch { OptionType.Switch => "", OptionType.Number => $" {value}", _ => $" {Human.Life(value)}" };
@@ -74,9 +74,14 @@ internal static class BucketCommand
         if (scope.Count > 0) Console.Out.WriteLine(TerminalText.Line($"it stays in {string.Join(", ", scope)}"));
     }
 
-    private static void Print(string bucket, long version, BucketOptions options) => Console.Out.WriteLine(
-        $"bucket {TerminalText.Line(bucket)}: N {options.Quorum.N}, R {options.Quorum.R}, W {options.Quorum.W}, {Strict("PR", options.Quorum.PR)}{Strict("PW", options.Quorum.PW)}{Strict("DW", options.Quorum.DW)}{ConflictWords.Of(options.Conflicts)}, warns above {options.WarnSiblings} siblings{Life(options.TtlMs)} "
+    private static void Print(
+        string bucket, long version, BucketOptions options, bool isLinearizable) => Console.Out.WriteLine(
+        $"bucket {TerminalText.Line(bucket)}: N {options.Quorum.N}, R {options.Quorum.R}, W {options.Quorum.W}, {Strict("PR", options.Quorum.PR)}{Strict("PW", options.Quorum.PW)}{Strict("DW", options.Quorum.DW)}{ConflictsOf(options, isLinearizable)}{Life(options.TtlMs)} "
         + (version == 0 ? "(the defaults)" : $"(version {version})"));
+
+    private static string ConflictsOf(BucketOptions options, bool isLinearizable) => isLinearizable
+        ? "no siblings"
+        : $"{ConflictWords.Of(options.Conflicts)}, warns above {options.WarnSiblings} siblings";
 
     private static string Life(long ttlMs) => ttlMs == 0 ? "" : $", values expire after {Human.Life(ttlMs)}";
 

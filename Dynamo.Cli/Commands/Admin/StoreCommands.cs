@@ -5,6 +5,8 @@ using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 
 namespace Dynamo.Cli.Commands.Admin;
@@ -71,17 +73,21 @@ internal static partial class StoreCommands
         {
             var cluster = await call.ClusterAsync();
             var sizes = await call.Admin.AllBucketSizesAsync(cluster, call.Timeout, call.Cancellation);
-            var table = Tables.New(("bucket", false), ("n", true), ("keys", true), ("bytes", true));
+            var table = Tables.New(
+                ("bucket", false), ("n", true), ("keys", true), ("bytes", true), ("conflicts", false));
             foreach (var (name, keys, bytes) in BucketUsage.Of(cluster, sizes))
             {
-                var n = cluster.Bucket(name).Options.Quorum.N;
-                if (!call.IsJson) table.Add(name, $"{n}", $"{keys}", Human.Bytes(bytes));
+                var options = cluster.Bucket(name).Options;
+                var (n, isLinearizable) = (options.Quorum.N, cluster.Directory.State.IsLinearizable(name));
+                var conflicts = isLinearizable ? "linearizable" : ConflictWords.Of(options.Conflicts);
+                if (!call.IsJson) table.Add(name, $"{n}", $"{keys}", Human.Bytes(bytes), conflicts);
                 else JsonLine.Print(json =>
                 {
                     json.WriteString("bucket", name);
                     json.WriteNumber("n", n);
                     json.WriteNumber("keys", keys);
                     json.WriteNumber("bytes", bytes);
+                    if (isLinearizable) json.WriteBoolean("linearizable", value: true);
                 });
             }
             if (!call.IsJson) Tables.Print(table);

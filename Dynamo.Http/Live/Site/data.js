@@ -77,7 +77,7 @@ const bucketRow = bucket => [
   { number: count(bucket.keys) },
   { number: bytes(bucket.bytes) },
   ['n', 'r', 'w', 'pr', 'pw', 'dw'].filter(q => bucket[q]).map(q => `${q.toUpperCase()} ${bucket[q]}`).join(', '),
-  bucket.conflicts,
+  bucket.linearizable ? 'linearizable' : bucket.conflicts,
   bucket.ttlMs ? duration(bucket.ttlMs) : 'none',
 ];
 
