@@ -20,5 +20,5 @@ public static class BatchReads
 
     internal static async Task<IReadOnlyList<TResult>> InOrderAsync<TKey, TResult>(
         IEnumerable<TKey> keys, Func<TKey, CancellationToken, Task<TResult>> get, CancellationToken cancellation) =>
-        await Concurrently.MapAsync(keys, MaxInFlight, get, cancellation).ConfigureAwait(false);
+        await Concurrently.MapAsync(NotNull.Of(keys), MaxInFlight, get, cancellation).ConfigureAwait(false);
 }

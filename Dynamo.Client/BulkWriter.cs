@@ -38,8 +38,8 @@ internal sealed class BulkWriter<T>(
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var retry = new Retry(clock, stop.Token) { Limit = RetryFor };
-        var latest = new Dictionary<DynamoKey, (Write Write, Task<Write> Task)>();
-        var window = new RequestWindow<Write>(clock, MaxInFlight, Consume);
+        var latest = new Dictionary<DynamoKey, (PendingWrite Write, Task<PendingWrite> Task)>();
+        var window = new RequestWindow<PendingWrite>(clock, MaxInFlight, Consume);
         var stream = writes.GetAsyncEnumerator(stop.Token);
         var reading = Task.FromResult(true);
         try
@@ -47,7 +47,7 @@ internal sealed class BulkWriter<T>(
             while (await MoveNextAsync().ConfigureAwait(false))
             {
                 var (key, bytes) = describe(stream.Current);
-                var write = new Write(stream.Current, key);
+                var write = new PendingWrite(stream.Current, key);
                 var previous = key is { } known ? latest.GetValueOrDefault(known).Task : null;
                 var task = WriteAsync(write, previous, retry);
                 if (key is { } started) latest[started] = (write, task);
@@ -77,7 +77,7 @@ internal sealed class BulkWriter<T>(
             return await reading.WaitAsync(cancellation).ConfigureAwait(false);
         }
 
-        void Consume(Write write)
+        void Consume(PendingWrite write)
         {
             if (write.Key is { } key && latest[key].Write == write) latest.Remove(key);
             if (write.Outage is { } outage) throw GiveUp(write.Item, outage);
@@ -94,7 +94,7 @@ internal sealed class BulkWriter<T>(
         await stream.DisposeAsync().ConfigureAwait(false);
     }
 
-    private async Task<Write> WriteAsync(Write write, Task<Write>? previous, Retry retry)
+    private async Task<PendingWrite> WriteAsync(PendingWrite write, Task<PendingWrite>? previous, Retry retry)
     {
         // The window awaits that task too, and a second await would continue on the thread pool.
         var before = previous is null ? null : await Task.WhenAny(previous).Unwrap().ConfigureAwait(false);
@@ -125,7 +125,7 @@ internal sealed class BulkWriter<T>(
         }
     }
 
-    private sealed class Write(T item, DynamoKey? key)
+    private sealed class PendingWrite(T item, DynamoKey? key)
     {
         public T Item => item;
 

@@ -19,6 +19,7 @@ public static class BulkWrites
         this IDynamoClient client, IAsyncEnumerable<BulkWrite> writes, BulkOptions? options = null,
         CancellationToken cancellation = default)
     {
+        ArgumentNullException.ThrowIfNull(writes);
         options ??= new();
         if (options.MaxInFlight < 1)
             throw new ArgumentOutOfRangeException(nameof(options), options.MaxInFlight, "MaxInFlight must be at least 1");

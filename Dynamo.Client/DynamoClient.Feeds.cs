@@ -29,6 +29,9 @@ public sealed partial class DynamoClient
     public async IAsyncEnumerable<FeedPage> WatchAsync(
         DynamoWatch watch, RequestSettings? settings = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
+        ArgumentNullException.ThrowIfNull(watch);
+        ArgumentNullException.ThrowIfNull(watch.Bucket);
+        ArgumentNullException.ThrowIfNull(watch.From);
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         var timeout = TimeoutOf(settings ?? RequestSettings.Default);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
@@ -77,6 +80,17 @@ public sealed partial class DynamoClient
 
     /// <summary>A node passes its own state to a client in its process, which would otherwise learn it at the next refresh.</summary>
     internal void Offer(ClusterDirectory directory) => _completions.Offer(directory);
+
+    /// <summary>
+    /// Offers a directory, and waits until the client has it or another new one, for one attempt's time at most.
+    /// </summary>
+    internal async Task AdoptAsync(ClusterDirectory directory, CancellationToken cancellation)
+    {
+        var (former, deadline) = (KnownDirectory, Now + _options.AttemptTimeout);
+        Offer(directory);
+        while (ReferenceEquals(KnownDirectory, former) && Now < deadline)
+            await PauseAsync(ConnectionPoll, cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>The site that gets this client's requests now.</summary>
     /// <exception cref="DynamoUnavailableException">No site has responded.</exception>

@@ -50,6 +50,7 @@ public sealed partial class DynamoClient
     public async Task<ListPage> ListPageAsync(
         string bucket, ReadOnlyMemory<byte> prefix, string token, int max = KeysPerPage, RequestSettings? settings = null, CancellationToken cancellation = default)
     {
+        ArgumentNullException.ThrowIfNull(bucket);
         if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new DynamoBadRequestException(reason);
         if (max is < 1 or > KeysPerPage) throw new DynamoBadRequestException($"the page size must be between 1 and {KeysPerPage} (got {max})");
         var (keys, began, mayBeStale) = (new List<DynamoKey>(), Now, false);
@@ -139,6 +140,7 @@ public sealed partial class DynamoClient
 
     internal static ListPlace PlaceOf(string token)
     {
+        ArgumentNullException.ThrowIfNull(token);
         if (token.Length == 0) return ListPlace.Start;
         try
         {

@@ -27,6 +27,7 @@ public sealed partial class DynamoClient
         DynamoQuery query, RequestSettings? settings = null,
         [EnumeratorCancellation] CancellationToken cancellation = default)
     {
+        ArgumentNullException.ThrowIfNull(query);
         // An enumeration could not mark the items that a stale page lacks.
         var (left, fresh) = (query.Limit, RequestSettings.Unmarked(settings));
         for (var token = ""; token is not null;)
@@ -49,6 +50,8 @@ public sealed partial class DynamoClient
         DynamoQuery query, string token = "", RequestSettings? settings = null,
         CancellationToken cancellation = default)
     {
+        ArgumentNullException.ThrowIfNull(query);
+        ArgumentNullException.ThrowIfNull(token);
         var (range, max, asked) = (query.ToRange(), query.PageSize(), settings ?? RequestSettings.Default);
         var least = query.LeastItem;
         range = QueryToken.Resume(token, least, range);

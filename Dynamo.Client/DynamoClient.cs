@@ -114,6 +114,13 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
 
     internal ClientClock Clock { get; }
 
+    internal ActorSystem Actors => _system;
+
+    internal bool HasCertificate => _options.Tls is not null;
+
+    /// <summary>The first site's latest directory; null: no node of that site has responded yet.</summary>
+    internal ClusterDirectory? KnownDirectory => _completions.Directory;
+
     internal Task PauseAsync(TimeSpan time, CancellationToken cancellation) => Clock.PauseAsync(time, cancellation);
 
     internal TimeSpan Now => Clock.Now;
@@ -153,7 +160,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     /// <remarks>
     /// The store is always writable, so this is no lock: while nodes disagree on which of them are up, two such puts may both be carried out, and become
     /// siblings. <see cref="PutResult.Condition"/> says how the condition was checked; docs/use/conditional-puts.md says what that guarantees.
-    /// In a linearizable bucket, at most one of them wins (docs/use/linearizable.md).
+    /// In a linearizable bucket, at most one of them wins: set <see cref="RequestSettings.RequireLinearizable"/> to
+    /// rely on that.
     /// </remarks>
     /// <inheritdoc cref="PutAsync" path="/param"/>
     /// <exception cref="DynamoConditionException">The key has a value.</exception>
@@ -186,7 +194,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     /// <exception cref="DynamoUpdateException">The update does not fit what the key holds.</exception>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public Task<PutResult> ApplyAsync(DynamoKey key, DynamoUpdate update, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        WriteAsync(ResultForm.Put, key, default, isDelete: false, DynamoContext.None, settings, cancellation, update.Terms);
+        WriteAsync(ResultForm.Put, key, default, isDelete: false, DynamoContext.None, settings, cancellation,
+            NotNull.Of(update).Terms);
 
     /// <summary>Closes the client. Requests in flight fail as unanswered.</summary>
     public async ValueTask DisposeAsync()
@@ -311,6 +320,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         var timeout = TimeoutOf(asked);
         // The nodes know the bucket's narrower rules; but a negative number cannot even be sent.
         if (asked.Validate() is { } bad) throw DynamoBadRequestException.Of(bad);
+        if (asked.RequireLinearizable && request.BucketName != "")
+            request = request with { RequiresLinearizable = true };
         var wait = request is PutRequest ? asked.WaitFor : DatacenterWait.None;
         if ((_choice is null || asked.StaysInFirstSite) && wait == DatacenterWait.None)
             return SubmitAsync(asked.InSite ?? _completions, form, request, timeout, cancellation);

@@ -170,6 +170,13 @@ public sealed record RequestSettings(
     /// </summary>
     public bool? AllowStale { get; init; }
 
+    /// <summary>
+    /// The request fails with the code not-linearizable, and writes nothing, unless its bucket is linearizable. Set it
+    /// wherever your code relies on a single winner. Feeds and listings of buckets ignore it.
+    /// </summary>
+    /// <remarks>Below feature level 0.12.0, only the client checks it: see docs/use/linearizable.md.</remarks>
+    public bool RequireLinearizable { get; init; }
+
     /// <inheritdoc cref="Protocol.GetRequest.IsQueried"/>
     internal bool IsQueried { get; init; }
 

@@ -56,13 +56,14 @@ public static class DynamoClientServices
     /// <param name="failureStatus">What a failed get means for the program; null: unhealthy.</param>
     /// <param name="timeout">Null: the client's own timeout.</param>
     public static IHealthChecksBuilder AddDynamo(this IHealthChecksBuilder checks, string name = "dynamo", HealthStatus? failureStatus = null, TimeSpan? timeout = null) =>
-        checks.Add(new HealthCheckRegistration(name, provider => new DynamoHealthCheck(provider.GetRequiredService<DynamoClient>()), failureStatus, null, timeout));
+        checks.Add(new HealthCheckRegistration(
+            name, provider => new DynamoHealthCheck(ClientIn(provider)), failureStatus, null, timeout));
 
     /// <summary>As <see cref="AddDynamo"/>, with a bucket's quorum and grant. The name is "dynamo-bucket-" and the bucket.</summary>
     public static IHealthChecksBuilder AddDynamoBucket(
         this IHealthChecksBuilder checks, string bucket, HealthStatus? failureStatus = null, TimeSpan? timeout = null) =>
         checks.Add(new HealthCheckRegistration(
-            $"dynamo-bucket-{bucket}", provider => new DynamoHealthCheck(provider.GetRequiredService<DynamoClient>(), bucket),
+            $"dynamo-bucket-{bucket}", provider => new DynamoHealthCheck(ClientIn(provider), bucket),
             failureStatus, null, timeout));
 
     /// <summary>As <see cref="AddDynamo"/>, for a keyed client. The default name is "dynamo-" and the key.</summary>
@@ -70,8 +71,13 @@ public static class DynamoClientServices
         this IHealthChecksBuilder checks, object key, string? name = null, HealthStatus? failureStatus = null,
         TimeSpan? timeout = null) => checks.Add(new HealthCheckRegistration(
             name ?? $"dynamo-{key}",
-            provider => new DynamoHealthCheck(provider.GetRequiredKeyedService<DynamoClient>(key)),
+            provider => new DynamoHealthCheck(ClientIn(provider, key)),
             failureStatus, null, timeout));
+
+    /// <summary>The client that health checks use. A program with a mock has registered only the interface.</summary>
+    internal static IDynamoClient ClientIn(IServiceProvider provider, object? key = null) => key is null
+        ? provider.GetService<DynamoClient>() ?? provider.GetRequiredService<IDynamoClient>()
+        : provider.GetKeyedService<DynamoClient>(key) ?? provider.GetRequiredKeyedService<IDynamoClient>(key);
 
     private static DynamoClient Create(IServiceProvider provider, DynamoClientOptions options) => DynamoClient.Create(
         options.Loggers is NullLoggerFactory && provider.GetService<ILoggerFactory>() is { } loggers

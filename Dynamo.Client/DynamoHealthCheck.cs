@@ -6,7 +6,7 @@ namespace Dynamo.Client;
 /// <summary>Healthy when a get is answered within the check's timeout: what counts is whether the program's own requests would be.</summary>
 /// <param name="dynamo">The program's client.</param>
 /// <param name="bucket">Null: the default bucket, which the program need not have a grant on.</param>
-internal sealed class DynamoHealthCheck(DynamoClient dynamo, string? bucket = null) : IHealthCheck
+internal sealed class DynamoHealthCheck(IDynamoClient dynamo, string? bucket = null) : IHealthCheck
 {
     private const string Name = "health-check";
 

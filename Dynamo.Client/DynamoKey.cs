@@ -121,6 +121,7 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
 
     private static int LengthOf(string text, string subject = "key")
     {
+        ArgumentNullException.ThrowIfNull(text);
         try
         {
             return Strict.GetByteCount(text);

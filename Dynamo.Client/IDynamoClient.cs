@@ -1,4 +1,5 @@
 using Dynamo.Client.DataTypes;
+using Dynamo.Client.Indexes;
 using Dynamo.Core.Listing;
 
 namespace Dynamo.Client;
@@ -118,4 +119,23 @@ public interface IDynamoClient
     IAsyncEnumerable<FeedPage> WatchAsync(
         DynamoWatch watch, RequestSettings? settings = null, CancellationToken cancellation = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(WatchAsync)}");
+
+    /// <summary>
+    /// One page of a lookup. <see cref="DeclaredIndex"/> and its typed form make all their lookups by it.
+    /// </summary>
+    /// <remarks>The default implementation throws <see cref="NotSupportedException"/>.</remarks>
+    /// <param name="bucket">The bucket's name.</param>
+    /// <param name="index">The name of a declared index.</param>
+    /// <param name="query">Its limit is the page size: 100 by default, at most 1000.</param>
+    /// <param name="token">The previous page's token, or empty for the first page.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <inheritdoc cref="DeclaredIndex.FindAsync" path="/exception"/>
+    Task<QueryPage> FindPageAsync(
+        string bucket, string index, IndexQuery query, string token = "", CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(FindPageAsync)}");
+
+    /// <inheritdoc cref="DeclaredIndex.StatusAsync"/>
+    /// <remarks>The default implementation throws <see cref="NotSupportedException"/>.</remarks>
+    Task<IndexStatus> IndexStatusAsync(string bucket, string index, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(IndexStatusAsync)}");
 }

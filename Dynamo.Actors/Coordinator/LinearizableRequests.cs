@@ -28,6 +28,21 @@ internal sealed class LinearizableRequests(RequestContext context)
     /// <summary><see cref="Resume"/> has work within a few milliseconds.</summary>
     public bool HasPaused => _paused.Count > 0 || _freed.Count > 0;
 
+    /// <summary>
+    /// For a request that requires a linearizable bucket. It is checked when it starts and not at its admission,
+    /// because the option may be turned off while it waits.
+    /// </summary>
+    /// <returns>False: this node knows the bucket as linearizable.</returns>
+    public bool TryRefuseOrdinary(ClientCall call)
+    {
+        var (request, view) = (call.Request, context.View);
+        if (view.State.WhyNotLinearizable(request.BucketName, view.Self) is not { } refusal) return false;
+        // The node that has relayed the request knows the option, and tries the next primary.
+        if (request.IsForwarded) Refuse(call, refusal.Reason);
+        else context.Admission.Reject(call, RequestFailed.Of(request.Id, refusal));
+        return true;
+    }
+
     /// <returns>False: the request is an ordinary one.</returns>
     /// <exception cref="BadContextException">The put's context is invalid.</exception>
     public bool TryStart(ClientCall call)

@@ -14,7 +14,7 @@ internal sealed class SiteChecks(RequestContext context)
     private SiteCompleteness Site => new(context.Settings.Cluster.Name, context.View.State);
 
     public RequestFailed? RefuseMisplaced(ClientRequest request) =>
-        !Links.Scopes.IsEmpty && Site.WhyElsewhere(BucketOf(request)) is { } elsewhere
+        !Links.Scopes.IsEmpty && Site.WhyElsewhere(request.BucketName) is { } elsewhere
             ? RequestFailed.Of(request.Id, new Violation(elsewhere, "bucket"))
         : request is PutRequest { Key.IsItem: true, IsDelete: false } && ItemSupport.WhyNotLinked(Site) is { } tooOld
             ? RequestFailed.Of(request.Id, new Violation(tooOld, "sort", Code: FailureCodes.Unsupported))
@@ -31,9 +31,9 @@ internal sealed class SiteChecks(RequestContext context)
     // Fails like a read without a quorum: the client must not avoid the node, which serves other buckets.
     public RequestFailed? RefuseUnseeded(ClientRequest request)
     {
-        if (Links.IsEmpty || !Reads(request) || !Site.RefusesReadsOf(BucketOf(request))) return null;
+        if (Links.IsEmpty || !Reads(request) || !Site.RefusesReadsOf(request.BucketName)) return null;
         var reason = request is PutRequest ? $"{LegacyTexts.NotRead}: {Site.WhySeeding}" : $"{Site.WhySeeding}";
-        return new(request.Id, FailureKind.QuorumNotMet, reason, context.OptionsOf(BucketOf(request)).Quorum.R, 0)
+        return new(request.Id, FailureKind.QuorumNotMet, reason, context.OptionsOf(request.BucketName).Quorum.R, 0)
         {
             IsBeforeWrite = request is PutRequest,
         };
@@ -41,6 +41,4 @@ internal sealed class SiteChecks(RequestContext context)
 
     private static bool Reads(ClientRequest request) =>
         request is not PutRequest { Terms: null or { Condition: PutCondition.None, Operation: null } };
-
-    private static string BucketOf(ClientRequest request) => (request as ListRequest)?.Bucket ?? request.Key.Bucket;
 }

@@ -8,7 +8,9 @@ namespace Dynamo.Cli.Commands;
 
 /// <summary>What put, get and delete have in common: the key, the quorum, the contacts.</summary>
 /// <param name="isCollection">The key names all its items, so it takes no sort key.</param>
-internal sealed class KeyOptions(bool isWrite = false, bool isPlainRead = false, bool isCollection = false)
+/// <param name="isDataType">A linearizable bucket cannot hold the value.</param>
+internal sealed class KeyOptions(
+    bool isWrite = false, bool isPlainRead = false, bool isCollection = false, bool isDataType = false)
 {
     private readonly Argument<string> _key = new("key") { Description = "The key, as text (or as hex with --hex)." };
     private readonly Option<bool> _hex = CommandLine.Hex();
@@ -20,6 +22,9 @@ internal sealed class KeyOptions(bool isWrite = false, bool isPlainRead = false,
     private readonly Option<TimeSpan?> _timeout = CommandLine.Timeout();
     private readonly QuorumFlags _quorum = new();
     private readonly StaleOption _stale = new();
+
+    private readonly Option<bool> _linearizable =
+        CommandLine.Flag("--require-linearizable", "Fail, and write nothing, unless the bucket is linearizable.");
 
     private readonly Option<string?> _waitFor = new Option<string?>("--wait-for")
     {
@@ -34,6 +39,7 @@ internal sealed class KeyOptions(bool isWrite = false, bool isPlainRead = false,
         Option[] all = [_hex, .. _sort?.All ?? [], _bucket, .. _quorum.All, _timeout, _contact, _dir, _hostname, Json];
         foreach (var option in all) command.Options.Add(option);
         if (isWrite) command.Options.Add(_waitFor);
+        if (!isDataType) command.Options.Add(_linearizable);
         if (isPlainRead) command.Options.Add(_stale.Flag);
         return command;
     }
@@ -54,6 +60,7 @@ internal sealed class KeyOptions(bool isWrite = false, bool isPlainRead = false,
     public RequestSettings Settings(ParseResult parsed) => _quorum.Of(parsed) with
     {
         WaitFor = isWrite && parsed.GetValue(_waitFor) is { } wait ? Enum.Parse<DatacenterWait>(wait, ignoreCase: true) : default,
+        RequireLinearizable = !isDataType && parsed.GetValue(_linearizable),
         AllowStale = isPlainRead ? _stale.Of(parsed) : false,
     };
 

@@ -23,7 +23,7 @@ internal static class PutCommand
         var write = new WriteOptions();
         var ttl = CommandLine.Ttl("Time to live: a number with ms, s, m, h or d, or never. Default: the bucket's TTL.");
         var ifAbsent = CommandLine.Flag(
-            "--if-absent", "Write only if the key has no value. Exact only in a linearizable bucket.");
+            "--if-absent", "Write only if the key has no value. Exact with --require-linearizable.");
         var command = write.AddTo(key.AddTo(new Command("put", "Stores a value, replacing the current one.") { value, file, type, ttl, ifAbsent }));
         command.SetAction(async (parsed, cancellation) =>
         {

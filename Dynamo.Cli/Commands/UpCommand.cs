@@ -3,6 +3,7 @@ using Dynamo.Cli.Local;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
+using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
 using Spectre.Console;

@@ -14,7 +14,8 @@ internal sealed class WriteOptions(bool isDelete = false)
         : "Write without a context; existing values remain as siblings.");
 
     private readonly Option<bool> _ifUnchanged = CommandLine.Flag(
-        "--if-unchanged", "Write only if the key is unchanged since the context was read. Exact only in a linearizable bucket.");
+        "--if-unchanged",
+        "Write only if the key is unchanged since the context was read. Exact with --require-linearizable.");
 
     private readonly Option<bool> _resend = CommandLine.Flag(
         "--resend",

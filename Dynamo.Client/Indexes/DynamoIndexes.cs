@@ -34,13 +34,20 @@ public static class DynamoIndexes
     /// </summary>
     /// <exception cref="DynamoBadRequestException">A name is invalid.</exception>
     public static DeclaredIndex DeclaredIndex(this DynamoClient client, string bucket, string name) =>
-        IndexGeneration.ValidateNames(bucket, name) is { } bad
-            ? throw DynamoBadRequestException.Of(bad) : new(client, bucket, name);
+        ((IDynamoClient)client).DeclaredIndex(bucket, name);
+
+    /// <inheritdoc cref="DeclaredIndex(DynamoClient, string, string)"/>
+    public static DeclaredIndex DeclaredIndex(this IDynamoClient client, string bucket, string name)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        DeclaredLookups.CheckNames(bucket, name);
+        return new(client, bucket, name);
+    }
 
     /// <inheritdoc cref="DeclaredIndex(DynamoClient, string, string)"/>
     /// <typeparam name="T">The type of the values.</typeparam>
     public static DeclaredIndex<T> DeclaredIndex<T>(this DynamoBucket<T> bucket, string name) =>
-        new(bucket, ClientOf(bucket).DeclaredIndex(bucket.Name, name));
+        new(bucket, bucket.Client.DeclaredIndex(bucket.Name, name));
 
     /// <summary>
     /// Adds an index of the program's <see cref="DynamoBucket{T}"/>, for <c>[FromKeyedServices(name)]</c>, and a hosted
@@ -55,7 +62,7 @@ public static class DynamoIndexes
 
     private static DynamoClient ClientOf<T>(DynamoBucket<T> bucket) => bucket.Client as DynamoClient
         ?? throw new ArgumentException(
-            $"an index needs a DynamoClient (got {bucket.Client.GetType().Name})", nameof(bucket));
+            $"an index by a function needs a DynamoClient (got {bucket.Client.GetType().Name})", nameof(bucket));
 
     private sealed class Service<T>(DynamoIndex<T> index) : BackgroundService
     {

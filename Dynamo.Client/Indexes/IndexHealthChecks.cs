@@ -15,7 +15,7 @@ public static class IndexHealthChecks
     public static IHealthChecksBuilder AddDynamoDeclaredIndex(
         this IHealthChecksBuilder checks, string bucket, string name, HealthStatus? failureStatus = null) => checks.Add(new(
             $"dynamo-index-{bucket}-{name}",
-            provider => new Check(provider.GetRequiredService<DynamoClient>().DeclaredIndex(bucket, name).StatusAsync),
+            provider => new Check(DynamoClientServices.ClientIn(provider).DeclaredIndex(bucket, name).StatusAsync),
             failureStatus, tags: null));
 
     /// <summary>

@@ -29,6 +29,7 @@ internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counte
             Id = _lastId,
             TimeoutMs = (int)timeout.TotalMilliseconds,
             WantsCodes = level >= FeatureLevel.V060,
+            RequiresLinearizable = call.Request.RequiresLinearizable && level >= FeatureLevel.V0120,
             Stale = level >= FeatureLevel.V070 ? cluster.StaleOf(call.Request) : StaleReads.Never,
         };
         if (request is ListRequest list && level >= FeatureLevel.V070) request = list with { KnowsItems = true };

@@ -166,8 +166,9 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _queue.Began(call, now);
         var bucket = _cluster.OptionsOf(call.Request.Key);
         call.Steering = _options.AvoidsSlowNodes ? call.Request.SteeringIn(bucket) : null;
-        if (SharingNode(call, bucket, now) is { } node) _attempts.Send(call, node, call.BeginAt(node), isAgain: false, now);
+        if (SharingNode(call, bucket, now) is { } node) Send(call, node, call.BeginAt(node), isAgain: false, now);
         else Do(call, call.Route.Next(_router, now));
+        if (!call.IsInFlight) return;
         if (call.Steering is not null) _attempts.Probe(call.Request.Key, _options.AttemptTimeout, now);
         _hedges.Began(call);
         if (_hedges.HasPending && !_isHedgeTimerSet) SetHedgeTimer();
@@ -186,7 +187,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     {
         switch (step)
         {
-            case CallStep.Send send: _attempts.Send(call, send.Node, send.Timeout, send.IsAgain, Now); break;
+            case CallStep.Send send: Send(call, send.Node, send.Timeout, send.IsAgain, Now); break;
             case CallStep.GiveUp { Why: CallFailure.Overloaded } end:
                 _queue.Ended(call, isRefused: true);
                 if (call.Open is not null || !_queue.TryRequeue(call, end.Refusal!)) EndOverloaded(call, end.Refusal!);
@@ -196,6 +197,18 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
                 End(call, Failures.Of(end, call, _options));
                 break;
         }
+    }
+
+    // Each attempt is checked, because the directory may change between two of them.
+    private void Send(Call call, NodeId node, TimeSpan timeout, bool isAgain, TimeSpan now)
+    {
+        if (_cluster.WhyNotLinearizable(call.Request) is not { } refusal)
+        {
+            _attempts.Send(call, node, timeout, isAgain, now);
+            return;
+        }
+        _cluster.Doubt(now);
+        End(call, isAgain ? Failures.Unclear(RequestFailed.Of(0, refusal)) : DynamoBadRequestException.Of(refusal));
     }
 
     // False when a node has left the cluster since its requests were queued: they were queued again for others, to be sent now.
@@ -224,7 +237,8 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private void OnReply(Attempt attempt, ClientReply reply, TimeSpan now)
     {
-        if (reply.Refusal() is { } kind)
+        var isUninformed = _cluster.IsFromUninformedNode(reply, attempt.Call.Request);
+        if ((isUninformed ? RefusalKind.NotStored : reply.Refusal()) is { } kind)
         {
             // A node that does not serve yet has failed, and requests that it refused together are one failure.
             if (kind != RefusalKind.WrongNode) _router.Reach.Heard(attempt.Node);

@@ -4,6 +4,7 @@ using Akka.Cluster.Tools.Client;
 using Akka.Configuration;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
+using Dynamo.Core.Errors;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
@@ -113,9 +114,23 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     public StaleReads StaleOf(ClientRequest request)
     {
         if (request.Stale != StaleReads.Allowed || _informed.BucketTable.Linearizable.Count == 0) return request.Stale;
-        var bucket = request is ListRequest list ? list.Bucket : request.Key.Bucket;
-        return _informed.IsLinearizable(bucket) ? StaleReads.Never : request.Stale;
+        return _informed.IsLinearizable(request.BucketName) ? StaleReads.Never : request.Stale;
     }
+
+    /// <summary>
+    /// Below feature level 0.12.0, nodes cannot be told that a request requires a linearizable bucket.
+    /// </summary>
+    /// <returns>Null: the request may be sent.</returns>
+    public Violation? WhyNotLinearizable(ClientRequest request) =>
+        request.RequiresLinearizable && Directory!.State.Level < FeatureLevel.V0120
+            ? Directory.State.WhyNotLinearizable(request.BucketName, Directory.Node) : null;
+
+    /// <summary>
+    /// A node has denied that a bucket is linearizable, although others know it to be. It may have lost its disk.
+    /// </summary>
+    public bool IsFromUninformedNode(ClientReply reply, ClientRequest request) =>
+        reply is RequestFailed { Violation.Code: FailureCodes.NotLinearizable }
+            && _informed.IsLinearizable(request.BucketName);
 
     /// <summary>Null: the node is no member any more.</summary>
     public IActorRef? CoordinatorOf(NodeId node)

@@ -24,9 +24,20 @@ public sealed class DynamoBucket<T>
 
     internal IDynamoClient Client => _client;
 
+    private bool RequiresLinearizable { get; init; }
+
+    /// <summary>
+    /// A view of the bucket in which every request has <see cref="RequestSettings.RequireLinearizable"/>.
+    /// </summary>
+    /// <example><code>
+    /// var names = dynamo.Bucket("names", DynamoCodec.Text).RequireLinearizable();
+    /// </code></example>
+    public DynamoBucket<T> RequireLinearizable() =>
+        new(_client, Name, _codec, _resolver, _sort) { RequiresLinearizable = true };
+
     /// <summary>The items of a key: values with sort keys, which a query reads in order.</summary>
     /// <param name="key">At least 1 byte of UTF-8.</param>
-    public DynamoCollection<T> Collection(string key) => new(_client, this, key);
+    public DynamoCollection<T> Collection(string key) => new(_client, this, NotNull.Of(key));
 
     /// <summary>Reads a key. Siblings are resolved; they stay in the store until a put with the context replaces them.</summary>
     /// <param name="key">At least 1 byte of UTF-8.</param>
@@ -35,7 +46,7 @@ public sealed class DynamoBucket<T>
     /// <exception cref="DynamoFormatException">A value is not one of this type.</exception>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public async Task<Versioned<T>> GetAsync(string key, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        Resolved(key, await _client.GetAsync(Key(key), settings, cancellation).ConfigureAwait(false));
+        Resolved(key, await _client.GetAsync(Key(key), WithDemand(settings), cancellation).ConfigureAwait(false));
 
     /// <inheritdoc cref="BatchReads.GetBatchAsync" path="/*[not(self::param)]"/>
     /// <param name="keys">The keys. A key may repeat.</param>
@@ -58,7 +69,7 @@ public sealed class DynamoBucket<T>
     /// <inheritdoc cref="DynamoClient.RemoveAsync"/>
     public Task<bool> RemoveAsync(
         string key, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        _client.RemoveAsync(Key(key), settings, cancellation);
+        _client.RemoveAsync(Key(key), WithDemand(settings), cancellation);
 
     /// <summary>Writes a value if the key has none.</summary>
     /// <inheritdoc cref="DynamoClient.PutIfAbsentAsync"/>
@@ -73,12 +84,12 @@ public sealed class DynamoBucket<T>
     /// <summary>Deletes everything that the context has seen.</summary>
     /// <inheritdoc cref="DynamoClient.DeleteAsync"/>
     public Task<PutResult> DeleteAsync(string key, DynamoContext context, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        _client.DeleteAsync(Key(key), context, settings, cancellation);
+        _client.DeleteAsync(Key(key), context, WithDemand(settings), cancellation);
 
     /// <summary>Deletes a key if the context has seen all that it holds.</summary>
     /// <inheritdoc cref="DynamoClient.DeleteIfUnchangedAsync"/>
     public Task<PutResult> DeleteIfUnchangedAsync(string key, DynamoContext context, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        _client.DeleteIfUnchangedAsync(Key(key), context, settings, cancellation);
+        _client.DeleteIfUnchangedAsync(Key(key), context, WithDemand(settings), cancellation);
 
     /// <summary>As <see cref="GetAsync"/>, with a <see cref="DynamoException"/> in the result in place of thrown.</summary>
     /// <inheritdoc cref="GetAsync" path="/param"/>
@@ -90,6 +101,39 @@ public sealed class DynamoBucket<T>
     public Task<DynamoResult<PutResult>> TryPutAsync(
         string key, T value, DynamoContext context, RequestSettings? settings = null, CancellationToken cancellation = default) =>
         DynamoResult.OfAsync(PutAsync(key, value, context, settings, cancellation));
+
+    /// <summary>As <see cref="OverwriteAsync"/>, with a <see cref="DynamoException"/> in the result.</summary>
+    /// <inheritdoc cref="OverwriteAsync" path="/param"/>
+    public Task<DynamoResult<PutResult>> TryOverwriteAsync(
+        string key, T value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        DynamoResult.OfAsync(OverwriteAsync(key, value, settings, cancellation));
+
+    /// <summary>As <see cref="PutIfAbsentAsync"/>, with a <see cref="DynamoException"/> in the result.</summary>
+    /// <inheritdoc cref="PutIfAbsentAsync" path="/param"/>
+    public Task<DynamoResult<PutResult>> TryPutIfAbsentAsync(
+        string key, T value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        DynamoResult.OfAsync(PutIfAbsentAsync(key, value, settings, cancellation));
+
+    /// <summary>As <see cref="PutIfUnchangedAsync"/>, with a <see cref="DynamoException"/> in the result.</summary>
+    /// <inheritdoc cref="PutIfUnchangedAsync" path="/param"/>
+    public Task<DynamoResult<PutResult>> TryPutIfUnchangedAsync(
+        string key, T value, DynamoContext context, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        DynamoResult.OfAsync(PutIfUnchangedAsync(key, value, context, settings, cancellation));
+
+    /// <summary>As <see cref="DeleteAsync"/>, with a <see cref="DynamoException"/> in the result.</summary>
+    /// <inheritdoc cref="DeleteAsync" path="/param"/>
+    public Task<DynamoResult<PutResult>> TryDeleteAsync(
+        string key, DynamoContext context, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        DynamoResult.OfAsync(DeleteAsync(key, context, settings, cancellation));
+
+    /// <summary>As <see cref="DeleteIfUnchangedAsync"/>, with a <see cref="DynamoException"/> in the result.</summary>
+    /// <inheritdoc cref="DeleteIfUnchangedAsync" path="/param"/>
+    public Task<DynamoResult<PutResult>> TryDeleteIfUnchangedAsync(
+        string key, DynamoContext context, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        DynamoResult.OfAsync(DeleteIfUnchangedAsync(key, context, settings, cancellation));
 
     /// <summary>
     /// Reads a key, changes its value, and writes it if nobody else has written meanwhile; otherwise it reads and changes again. Concurrent updates of a key
@@ -155,7 +199,7 @@ public sealed class DynamoBucket<T>
     /// <param name="settings">Overrides of the bucket's options for each request.</param>
     /// <param name="cancellation">Ends the reading.</param>
     public IAsyncEnumerable<KeyResult<Versioned<T>>> GetManyAsync(IEnumerable<string> keys, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        ManyAsync(keys, (key, token) => GetAsync(key, settings, token), ResultOf, cancellation);
+        ManyAsync(NotNull.Of(keys), (key, token) => GetAsync(key, settings, token), ResultOf, cancellation);
 
     /// <summary>Writes many keys, some at a time, and gives each result as it comes. A key that fails does not end the others.</summary>
     /// <param name="values">The keys and values. The puts replace nothing: values that are there stay as siblings.</param>
@@ -165,7 +209,7 @@ public sealed class DynamoBucket<T>
     public IAsyncEnumerable<KeyResult<PutResult>> PutManyAsync(
         IEnumerable<KeyValuePair<string, T>> values, RequestSettings? settings = null, CancellationToken cancellation = default) =>
         RefusedValues.PutManyAsync(
-            values, (key, value, token) => PutAsync(key, value, DynamoContext.None, settings, token),
+            NotNull.Of(values), (key, value, token) => PutAsync(key, value, DynamoContext.None, settings, token),
             ResultOf, cancellation);
 
     /// <summary>Overwrites the keys of a stream of any length, by <see cref="BulkWrites.WriteAllAsync"/>.</summary>
@@ -177,7 +221,8 @@ public sealed class DynamoBucket<T>
     public Task<BulkProgress> WriteAllAsync(
         IAsyncEnumerable<KeyValuePair<string, T>> values, BulkOptions? options = null, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
-        _client.WriteAllAsync(values.Select(v => BulkOverwrite(v.Key, v.Value, settings)), options, cancellation);
+        _client.WriteAllAsync(
+            NotNull.Of(values).Select(v => BulkOverwrite(v.Key, v.Value, settings)), options, cancellation);
 
     /// <summary>Lists the keys of the bucket; those that are not UTF-8 are left out.</summary>
     /// <remarks>
@@ -187,7 +232,9 @@ public sealed class DynamoBucket<T>
     /// <inheritdoc cref="DynamoClient.ListAsync"/>
     public async IAsyncEnumerable<string> ListAsync(string prefix = "", RequestSettings? settings = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        await foreach (var key in _client.ListAsync(Name, Encoding.UTF8.GetBytes(prefix), settings, cancellation).ConfigureAwait(false))
+        ArgumentNullException.ThrowIfNull(prefix);
+        var keys = _client.ListAsync(Name, Encoding.UTF8.GetBytes(prefix), WithDemand(settings), cancellation);
+        await foreach (var key in keys.ConfigureAwait(false))
         {
             if (key.Sort is not null)
             {
@@ -213,6 +260,8 @@ public sealed class DynamoBucket<T>
         string from = DynamoWatch.Beginning, string prefix = "", bool untilCaughtUp = false,
         RequestSettings? settings = null, CancellationToken cancellation = default)
     {
+        ArgumentNullException.ThrowIfNull(from);
+        ArgumentNullException.ThrowIfNull(prefix);
         var watch = new DynamoWatch(Name)
         {
             From = from,
@@ -226,12 +275,18 @@ public sealed class DynamoBucket<T>
     }
 
     /// <summary>A view in which each key stands for its item with this sort key.</summary>
-    internal DynamoBucket<T> At(DynamoSortKey sort) => new(_client, Name, _codec, _resolver, sort);
+    internal DynamoBucket<T> At(DynamoSortKey sort) =>
+        new(_client, Name, _codec, _resolver, sort) { RequiresLinearizable = RequiresLinearizable };
+
+    /// <summary>The settings of a request through this view.</summary>
+    internal RequestSettings? WithDemand(RequestSettings? settings) =>
+        RequiresLinearizable ? (settings ?? RequestSettings.Default) with { RequireLinearizable = true } : settings;
 
     private async Task<Versioned<T>> AlwaysUpdateAsync(
         string key, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl, int maxTries,
         CancellationToken cancellation)
     {
+        ArgumentNullException.ThrowIfNull(mutate);
         var outcome = await UpdateInTurnAsync(key, static _ => true, mutate, settings, keepsTtl, maxTries, cancellation)
             .ConfigureAwait(false);
         return outcome.Current;
@@ -258,7 +313,8 @@ public sealed class DynamoBucket<T>
         for (var tries = 1; ; tries++)
         {
             var started = clock.Now;
-            var got = await _client.GetAsync(Key(key), RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
+            var read = RequestSettings.Fresh(WithDemand(settings));
+            var got = await _client.GetAsync(Key(key), read, cancellation).ConfigureAwait(false);
             var current = Resolved(key, got);
             if (!condition(current.Value)) return new UpdateOutcome<T>(isWritten: false, current);
             var next = mutate(current.Value);
@@ -317,9 +373,9 @@ public sealed class DynamoBucket<T>
         { MayBeStale = got.MayBeStale };
     }
 
-    private RequestSettings? WithType(RequestSettings? settings) =>
+    private RequestSettings? WithType(RequestSettings? settings) => WithDemand(
         settings?.ContentType is null && _codec.ContentType is { } type
-            ? (settings ?? RequestSettings.Default) with { ContentType = type } : settings;
+            ? (settings ?? RequestSettings.Default) with { ContentType = type } : settings);
 
     internal T[] Decoded(string key, GetResult got)
     {
@@ -337,7 +393,7 @@ public sealed class DynamoBucket<T>
     internal ReadOnlyMemory<byte> Encoded(T value) =>
         value is null ? throw new ArgumentNullException(nameof(value)) : _codec.Encode(value);
 
-    private DynamoKey Key(string key) => new(key, Name) { Sort = _sort };
+    private DynamoKey Key(string key) => new(NotNull.Of(key), Name) { Sort = _sort };
 
     internal string Subject(string key) => _sort is null ? $"the key {key}" : $"the item {Key(key)}";
 }

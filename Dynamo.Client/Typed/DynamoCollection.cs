@@ -30,7 +30,8 @@ public sealed class DynamoCollection<T>
         CancellationToken cancellation = default)
     {
         var query = QueryOf(select);
-        return _client.QueryAsync(query, settings, cancellation).Select(item => Resolved(item, query));
+        return _client.QueryAsync(query, _bucket.WithDemand(settings), cancellation)
+            .Select(item => Resolved(item, query));
     }
 
     /// <summary>One page of <see cref="QueryAsync"/>. It may be short or empty before the end.</summary>
@@ -44,7 +45,8 @@ public sealed class DynamoCollection<T>
         CancellationToken cancellation = default)
     {
         var query = QueryOf(select);
-        var page = await _client.QueryPageAsync(query, token, settings, cancellation).ConfigureAwait(false);
+        var page = await _client.QueryPageAsync(query, token, _bucket.WithDemand(settings), cancellation)
+            .ConfigureAwait(false);
         return new([.. page.Items.Select(item => Resolved(item, query))], page.Next) { MayBeStale = page.MayBeStale };
     }
 
@@ -116,6 +118,34 @@ public sealed class DynamoCollection<T>
         CancellationToken cancellation = default) =>
         _bucket.At(sort).TryPutAsync(Key, value, context, settings, cancellation);
 
+    /// <inheritdoc cref="DynamoBucket{T}.TryOverwriteAsync"/>
+    public Task<DynamoResult<PutResult>> TryOverwriteAsync(
+        DynamoSortKey sort, T value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        _bucket.At(sort).TryOverwriteAsync(Key, value, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.TryPutIfAbsentAsync"/>
+    public Task<DynamoResult<PutResult>> TryPutIfAbsentAsync(
+        DynamoSortKey sort, T value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        _bucket.At(sort).TryPutIfAbsentAsync(Key, value, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.TryPutIfUnchangedAsync"/>
+    public Task<DynamoResult<PutResult>> TryPutIfUnchangedAsync(
+        DynamoSortKey sort, T value, DynamoContext context, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        _bucket.At(sort).TryPutIfUnchangedAsync(Key, value, context, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.TryDeleteAsync"/>
+    public Task<DynamoResult<PutResult>> TryDeleteAsync(
+        DynamoSortKey sort, DynamoContext context, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        _bucket.At(sort).TryDeleteAsync(Key, context, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.TryDeleteIfUnchangedAsync"/>
+    public Task<DynamoResult<PutResult>> TryDeleteIfUnchangedAsync(
+        DynamoSortKey sort, DynamoContext context, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        _bucket.At(sort).TryDeleteIfUnchangedAsync(Key, context, settings, cancellation);
+
     /// <inheritdoc cref="DynamoBucket{T}.UpdateAsync"/>
     public Task<Versioned<T>> UpdateAsync(
         DynamoSortKey sort, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20,
@@ -137,19 +167,20 @@ public sealed class DynamoCollection<T>
     /// <inheritdoc cref="DynamoBucket{T}.GetBatchAsync"/>
     public Task<IReadOnlyList<Versioned<T>>> GetBatchAsync(
         IEnumerable<DynamoSortKey> sorts, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        BatchReads.InOrderAsync(sorts, (sort, token) => GetAsync(sort, settings, token), cancellation);
+        BatchReads.InOrderAsync(NotNull.Of(sorts), (sort, token) => GetAsync(sort, settings, token), cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.GetManyAsync"/>
     public IAsyncEnumerable<ItemResult<Versioned<T>>> GetManyAsync(
         IEnumerable<DynamoSortKey> sorts, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        DynamoBucket<T>.ManyAsync(sorts, (sort, token) => GetAsync(sort, settings, token), ResultOf, cancellation);
+        DynamoBucket<T>.ManyAsync(
+            NotNull.Of(sorts), (sort, token) => GetAsync(sort, settings, token), ResultOf, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.PutManyAsync"/>
     public IAsyncEnumerable<ItemResult<PutResult>> PutManyAsync(
         IEnumerable<KeyValuePair<DynamoSortKey, T>> values, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
         RefusedValues.PutManyAsync(
-            values, (sort, value, token) => PutAsync(sort, value, DynamoContext.None, settings, token),
+            NotNull.Of(values), (sort, value, token) => PutAsync(sort, value, DynamoContext.None, settings, token),
             ResultOf, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.WriteAllAsync"/>
@@ -157,7 +188,8 @@ public sealed class DynamoCollection<T>
         IAsyncEnumerable<KeyValuePair<DynamoSortKey, T>> values, BulkOptions? options = null,
         RequestSettings? settings = null, CancellationToken cancellation = default) =>
         _client.WriteAllAsync(
-            values.Select(v => _bucket.At(v.Key).BulkOverwrite(Key, v.Value, settings)), options, cancellation);
+            NotNull.Of(values).Select(v => _bucket.At(v.Key).BulkOverwrite(Key, v.Value, settings)), options,
+            cancellation);
 
     private static ItemResult<TValue> ResultOf<TValue>(DynamoSortKey sort, DynamoResult<TValue> result)
         where TValue : class => new(sort, result.Value, result.Error);

@@ -19,6 +19,11 @@ public static class TypedBuckets
     /// <inheritdoc cref="Bucket{T}(DynamoClient, string, IDynamoCodec{T}, IConflictResolver{T})"/>
     [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ only in the receiver.")]
     public static DynamoBucket<T> Bucket<T>(
-        this IDynamoClient client, string name, IDynamoCodec<T> codec, IConflictResolver<T>? resolver = null) =>
-        new(client, name, codec, resolver ?? ConflictResolver.Refuse<T>());
+        this IDynamoClient client, string name, IDynamoCodec<T> codec, IConflictResolver<T>? resolver = null)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        ArgumentNullException.ThrowIfNull(name);
+        ArgumentNullException.ThrowIfNull(codec);
+        return new(client, name, codec, resolver ?? ConflictResolver.Refuse<T>());
+    }
 }

@@ -1,4 +1,6 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Errors;
+using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Membership;
 
@@ -29,6 +31,15 @@ internal static class LinearizableBuckets
     /// <summary>The bucket's keys are read and written by rounds.</summary>
     public static bool IsLinearizable(this ClusterState state, string bucket) =>
         state.LinearizabilityOf(bucket) is Linearizability.On or Linearizability.TurningOff;
+
+    /// <summary>The refusal of a request that requires a linearizable bucket.</summary>
+    /// <param name="state">The state that <paramref name="node"/> has.</param>
+    /// <returns>Null: the bucket is linearizable.</returns>
+    public static Violation? WhyNotLinearizable(this ClusterState state, string bucket, NodeId node) =>
+        state.IsLinearizable(bucket) ? null : new(
+            $"the request requires a linearizable bucket, and node {node} does not know the bucket {bucket} as one: "
+            + "check the name, and the options that 'dynamo admin bucket' shows",
+            "bucket", Code: FailureCodes.NotLinearizable);
 
     public static IEnumerable<string> AllLinearizable(this ClusterState state) =>
         state.BucketTable.Linearizable.Keys.Where(state.IsLinearizable);

@@ -12,6 +12,9 @@ internal static class Failures
     public static readonly RouteAnswer TooLarge = Problem(413, "The body is longer than the limit.");
     public static readonly RouteAnswer OtherType = Problem(409, "The request conflicts with the key's current value.");
 
+    public static readonly RouteAnswer NotLinearizable =
+        Problem(409, "require-linearizable is true, and the bucket is not linearizable. The request had no effect.");
+
     public static readonly RouteAnswer Overloaded =
         Problem(429, "Overloaded (dynamo.limits.in-flight, dynamo.memory). The request had no effect.");
 

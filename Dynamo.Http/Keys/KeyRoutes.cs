@@ -29,7 +29,7 @@ internal sealed class KeyRoutes(NodeAccess node)
     [
         new(200, "The receipt.", typeof(ReceiptDocument), MediaTypes.Json) { Headers = ResponseHeaders.Version },
         new(204, "As 200, without the receipt.") { Headers = ResponseHeaders.Version },
-        Failures.NotReplicated,
+        Failures.NotLinearizable, Failures.NotReplicated,
     ];
 
     private static readonly string[] Reads = RequestOptions.NamesOf([.. RequestOptions.Read, Names.Sort]);
@@ -59,7 +59,7 @@ internal sealed class KeyRoutes(NodeAccess node)
                     300, "Siblings: concurrent writes. Put one value with this context to resolve them.",
                     typeof(KeyDocument), MediaTypes.Json, MediaTypes.Multipart) { Headers = ResponseHeaders.Version },
                 new(304, "The key is unchanged.") { Headers = ResponseHeaders.Read },
-                Failures.NotFound, Failures.Condition, .. Failures.Request,
+                Failures.NotFound, Failures.NotLinearizable, Failures.Condition, .. Failures.Request,
             ],
         },
         new("PUT", Pattern, "putKey", "keys", "Writes a key", PutAsync)

@@ -62,9 +62,10 @@ internal sealed class LookupRoutes(NodeAccess node)
             Timeout = RequestOptions.TimeoutOf(text),
             Party = text.Party,
         };
-        var (index, token) = (node.Client.DeclaredIndex(bucket, PathNames.IndexOf(http)), text.Text("after") ?? "");
+        var index = DeclaredLookups.Of(node.Client, bucket, PathNames.IndexOf(http));
+        var token = text.Text("after") ?? "";
         await QueryRoutes.SendAsync(http, await index.ReadPageAsync(
-            query, token, (read, _) => node.Reads.PageAsync(http, new DynamoKey("", bucket), query.Limit, read),
+            query, token, read => node.Reads.PageAsync(http, new DynamoKey("", bucket), query.Limit, read),
             http.RequestAborted));
     }
 }

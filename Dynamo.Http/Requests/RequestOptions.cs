@@ -25,6 +25,9 @@ internal static class RequestOptions
         Query("pr", typeof(int), "Primaries that must answer, 0 to N. Default: the bucket's."),
         Query("n", typeof(int), $"Replicas that take part, 1 to {QuorumRules.MaxN}. Default: the bucket's."),
         .. Timeout,
+        Query(
+            "require-linearizable", typeof(bool),
+            "true: refuse the request (409, not-linearizable) unless the bucket is linearizable."),
     ];
 
     public static readonly ImmutableArray<RouteParameter> Read = [.. ReadQuorum, AllowStale];
@@ -70,6 +73,7 @@ internal static class RequestOptions
     {
         Party = query.Party,
         AllowStale = query.Text("allow-stale") is null ? null : query.Flag("allow-stale"),
+        RequireLinearizable = query.Flag("require-linearizable"),
         WaitFor = query.Text("wait-for") switch
         {
             null or "none" => DatacenterWait.None,

@@ -30,6 +30,14 @@ public abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides Qu
     /// </summary>
     public StaleReads Stale { get; init; }
 
+    /// <summary>
+    /// A node refuses the request unless it knows the bucket as linearizable. Needs feature level 0.12.0.
+    /// </summary>
+    internal bool RequiresLinearizable { get; init; }
+
+    /// <summary>Empty for a listing of all buckets.</summary>
+    internal string BucketName => (this as ListRequest)?.Bucket ?? Key.Bucket;
+
     /// <summary>Null: the request does not go around a slow replica.</summary>
     internal Steering? SteeringIn(BucketOptions bucket)
     {

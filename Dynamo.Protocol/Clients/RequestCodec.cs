@@ -23,6 +23,9 @@ internal static class RequestCodec
     // For linearizable buckets, and so only from feature level 0.11.0 on.
     private const byte GetForwarded = 13;
 
+    // A prefix, after that of a trace. An older node would drop the whole batch, so it needs feature level 0.12.0.
+    private const byte RequiresLinearizable = 14;
+
     // A flag in the kind, and the two bits below it, which hold StaleReads.
     private const byte WantsCodes = 0x80;
     private const int StaleShift = 5, KindMask = (1 << StaleShift) - 1;
@@ -68,6 +71,7 @@ internal static class RequestCodec
             to.Byte(Traced);
             trace.Write(to);
         }
+        if (request.RequiresLinearizable) to.Byte(RequiresLinearizable);
         var flags = (request.WantsCodes ? WantsCodes : 0) | ((int)request.Stale << StaleShift);
         if (request is ListRequest list)
         {
@@ -148,10 +152,14 @@ internal static class RequestCodec
     private static ClientRequest ReadRequest(ref ByteReader from)
     {
         var kind = from.Byte();
-        if (kind != Traced) return ReadRequest(ref from, kind);
+        if (kind != Traced) return ReadUntraced(ref from, kind);
         var trace = TraceParent.Read(ref from);
-        return ReadRequest(ref from, from.Byte()) with { Trace = trace };
+        return ReadUntraced(ref from, from.Byte()) with { Trace = trace };
     }
+
+    private static ClientRequest ReadUntraced(ref ByteReader from, byte kind) => kind == RequiresLinearizable
+        ? ReadRequest(ref from, from.Byte()) with { RequiresLinearizable = true }
+        : ReadRequest(ref from, kind);
 
     private static ClientRequest ReadRequest(ref ByteReader from, byte flagged)
     {

@@ -2,6 +2,7 @@ using System.Security.Claims;
 using Dynamo.Caching;
 using Dynamo.Client;
 using Dynamo.Client.Indexes;
+using Dynamo.Client.Schema;
 using Dynamo.Client.Typed;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Caching.Hybrid;
@@ -15,8 +16,12 @@ builder.Services.AddHybridCache();
 builder.Services.AddDataProtection().SetApplicationName("shop").PersistKeysToDynamo();
 builder.Services.AddAuthentication().AddCookie();
 builder.Services.AddHostedService<PriceInvalidation>();
-builder.Services.AddSingleton(services => services.GetRequiredService<IDynamoClient>().Bucket(
-    "customers", DynamoCodec.Document<Customer>(), ConflictResolver.LastWriter((Customer customer) => customer.Updated)));
+builder.Services.AddDynamoBucket("cache", new BucketNeeds { Feed = TimeSpan.FromHours(1) });
+builder.Services.AddDynamoBucket("orders", DynamoCodec.Document<Order>());
+builder.Services.AddDynamoBucket(
+    "customers", DynamoCodec.Document<Customer>(),
+    new() { Indexes = { ["email"] = new("email") { IgnoresCase = true } } },
+    ConflictResolver.LastWriter((Customer customer) => customer.Updated));
 
 var app = builder.Build();
 app.UseSession();
@@ -63,7 +68,7 @@ app.MapGet("/customers", async (string email, DynamoBucket<Customer> customers) 
 });
 
 // A customer's orders are one collection, sorted by time. The id keeps orders of the same instant apart.
-var orders = app.Services.GetRequiredService<IDynamoClient>().Bucket("orders", DynamoCodec.Document<Order>());
+var orders = app.Services.GetRequiredService<DynamoBucket<Order>>();
 
 app.MapPost("/customers/{customer}/orders", async (string customer, string item) =>
 {

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const RETRYABLE = [429, 503, 504];
-const READ_OPTIONS = ['sort', 'n', 'r', 'pr', 'timeout'];
+const READ_OPTIONS = ['sort', 'n', 'r', 'pr', 'timeout', 'require-linearizable'];
 const UPDATE_ATTEMPTS = 20;
 const siblingsOf = document => (document.values ?? []).map(value => JSON.parse(value)).concat(document.data ?? []);
 

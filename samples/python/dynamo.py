@@ -9,7 +9,7 @@ import urllib.request
 
 RETRYABLE = (429, 503, 504)
 NETWORK_ERRORS = (OSError, http.client.HTTPException)
-READ_OPTIONS = ("sort", "n", "r", "pr", "timeout")
+READ_OPTIONS = ("sort", "n", "r", "pr", "timeout", "require-linearizable")
 UPDATE_ATTEMPTS = 20
 
 

@@ -2,6 +2,7 @@ using System.Text;
 using Dynamo.Client;
 using Dynamo.Client.Sessions;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Errors;
 
 namespace Dynamo.Tests.Checker;
 
@@ -105,6 +106,7 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
             Ttl = ttl,
             WaitFor = o.WaitFor,
             AllowStale = o.AllowsStale,
+            RequireLinearizable = o.RequiresLinearizable,
             ContentType = o.Verb == Verb.Put ? ContentType : null,
             DW = SyncsNeeded(o),
             // An update of a data type counts once, however often it is sent.
@@ -145,7 +147,8 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
         }
         catch (DynamoException e)
         {
-            (o.Ending, o.Error) = (EndingOf(e), e.Message);
+            o.Ending = e.Code == FailureCodes.NotLinearizable ? o.EndingIfNotLinearizable : EndingOf(e);
+            o.Error = e.Message;
         }
     }
 

@@ -64,6 +64,10 @@ public sealed class HistoryChecker
         if (Tally.Judges(Rule.StrictQuorums, o is { IsWrite: true, IsOk: true, Quorum.PW: > 0 }) && o.Primaries < o.Quorum.PW)
             Report(Rule.StrictQuorums, o, $"PW is {o.Quorum.PW}");
         if (o.IsOk && o.Syncs < o.SyncsNeeded) Report(Rule.StrictQuorums, o, $"DW is {o.SyncsNeeded}, and {o.Syncs} nodes have synced");
+        if (Tally.Judges(Rule.RequirementsHold, o.RequiresLinearizable && _key.Bucket != Workload.Registers)
+            && o.Ending is Ending.Ok or Ending.Denied)
+            Report(
+                Rule.RequirementsHold, o, "an ordinary bucket has served a request that requires a linearizable one");
         switch (o.Verb, o.Ending)
         {
             case (Verb.Query, Ending.Ok) when o.Selection is { } selection:

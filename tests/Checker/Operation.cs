@@ -51,6 +51,9 @@ public enum Ending
 
     /// <summary>The request failed, and the store said that nothing was written.</summary>
     NoEffect,
+
+    /// <summary>The request required a linearizable bucket, and an ordinary one has refused it, as it must.</summary>
+    Misdirected,
 }
 
 /// <param name="Name">Empty for an operation on the whole bucket. A slash separates an item's collection and sort key.</param>
@@ -128,6 +131,8 @@ public sealed class Operation(Verb verb, Key key)
     /// <summary>A get or listing asks to be served without its quorum too.</summary>
     public bool AllowsStale { get; init; }
 
+    public bool RequiresLinearizable { get; init; }
+
     /// <summary>The response said that it may lack acknowledged writes.</summary>
     public bool MayBeStale { get; set; }
 
@@ -197,6 +202,11 @@ public sealed class Operation(Verb verb, Key key)
         is Verb.Put or Verb.Overwrite or Verb.PutIfAbsent or Verb.PutIfPresent or Verb.PutIfUnchanged or Verb.Update;
 
     public bool IsWrite => AddsValue || IsDelete || verb == Verb.Retract;
+
+    /// <summary>
+    /// The ending for the code not-linearizable, which is a failure like any other in the linearizable bucket.
+    /// </summary>
+    public Ending EndingIfNotLinearizable => key.Bucket == Workload.Registers ? Ending.NoEffect : Ending.Misdirected;
 
     /// <summary>Both writes are of one key and bulk call, and this one comes later in the stream.</summary>
     public bool Follows(Operation write) => IsInBulk && write.IsInBulk && Number > write.Number;

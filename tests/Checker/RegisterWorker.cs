@@ -15,6 +15,8 @@ public sealed class RegisterWorker(Workload workload, int number, Random steps)
     /// <summary>Tombstones may be reaped, and values expire, while the worker is away from a key.</summary>
     public TimeSpan MaxPause { get; init; } = workload.MaxPause;
 
+    private bool RequiresLinearizable => number % 3 == 0;
+
     public async Task RunAsync()
     {
         while (!workload.IsOver)
@@ -34,6 +36,7 @@ public sealed class RegisterWorker(Workload workload, int number, Random steps)
                 9 => WriteWithOldContextAsync(),
                 10 when OneIn(2) => workload.RaceAsync(Workload.Registers),
                 10 => workload.RaceUpdatesAsync(isStrict: true, Workload.Registers),
+                12 when OneIn(4) => ClaimInOrdinaryBucketAsync(),
                 11 when OneIn(4) => SendAsync(new Operation(Verb.List, new Key(Workload.Registers, ""))),
                 11 when key.Sort is not null =>
                     SendAsync(new Operation(Verb.Query, new Key(Workload.Registers, "")) { Selection = new(key.Collection) }),
@@ -58,6 +61,14 @@ public sealed class RegisterWorker(Workload workload, int number, Random steps)
         await ReadAndWriteAsync(key, Verb.DeleteIfUnchanged);
     }
 
+    // The get shows whether the refused claim has written anything.
+    private async Task ClaimInOrdinaryBucketAsync()
+    {
+        var key = workload.FreshKey(Workload.Plain);
+        await SendAsync(new Operation(Verb.PutIfAbsent, key) { RequiresLinearizable = true });
+        await SendAsync(new Operation(Verb.Get, key));
+    }
+
     private async Task WriteWithOldContextAsync()
     {
         if (_reads.Count == 0) return;
@@ -68,7 +79,8 @@ public sealed class RegisterWorker(Workload workload, int number, Random steps)
 
     private async Task<Operation> GetAsync(Key key)
     {
-        var get = await SendAsync(new Operation(Verb.Get, key) { AllowsStale = OneIn(8) });
+        var get = new Operation(Verb.Get, key) { AllowsStale = OneIn(8), RequiresLinearizable = RequiresLinearizable };
+        await SendAsync(get);
         if (get is { IsOk: true, Shown.Count: > 0 }) _reads.Add(get);
         return get;
     }
@@ -76,6 +88,7 @@ public sealed class RegisterWorker(Workload workload, int number, Random steps)
     private Operation WriteOf(Verb verb, Key key, Operation? get = null) => new(verb, key)
     {
         Basis = get,
+        RequiresLinearizable = RequiresLinearizable,
         Saw = get?.Shown ?? [],
         Ttl = workload.HasTtls && verb is Verb.PutIfAbsent or Verb.PutIfUnchanged && OneIn(4) ? 1 : null,
     };

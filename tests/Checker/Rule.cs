@@ -15,6 +15,7 @@ public enum Rule
     TrueConditions,
     OneWinner,
     Linearizable,
+    RequirementsHold,
     Expiry,
     KeptTtl,
     CompleteListing,

@@ -1,4 +1,5 @@
 using Dynamo.Cli.Shared;
+using Dynamo.Client;
 
 namespace Dynamo.Cli.Tests;
 

@@ -78,7 +78,7 @@ public sealed partial class TutorialTests : IDisposable
     internal static string[] Blocks(string page, string language) =>
         [.. Block().Matches(page).Where(m => m.Groups[1].Value == language).Select(m => m.Groups[2].Value)];
 
-    private static string DefaultPackages() =>
+    internal static string DefaultPackages() =>
         Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
 
     internal static string RootOf([CallerFilePath] string here = "") =>

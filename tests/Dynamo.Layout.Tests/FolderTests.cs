@@ -9,6 +9,8 @@ public sealed class FolderTests
     [
         ("Dynamo.Client.Proxy", "Dynamo.Client"),
         ("Dynamo.Hosting.Hocon", "Dynamo.Hosting"),
+        // IDynamoClient makes lookups, and their types were released in that namespace.
+        ("Dynamo.Client", "Dynamo.Client.Indexes"),
     ];
 
     // HOCON files and the manual name the types of these projects, so folders do not change their namespace.
@@ -58,7 +60,10 @@ public sealed class FolderTests
 
     [Fact]
     public void Allowed_imports_are_still_needed() =>
-        Assert.All(Allowed, a => Assert.True(new Imports(Repository.SourcesOf(a.Imported)).Has(a.Importer, a.Imported), $"{a.Importer} no longer imports {a.Imported}"));
+        Assert.All(Allowed, a => Assert.True(
+            new Imports(Repository.SourcesOf(Repository.Projects.Single(p => p == a.Importer || p == a.Imported)))
+                .Has(a.Importer, a.Imported),
+            $"{a.Importer} no longer imports {a.Imported}"));
 
     [Theory]
     [InlineData("using P.B;", "using P.C;", "using P.A;", "P.A → P.B → P.C → P.A")]

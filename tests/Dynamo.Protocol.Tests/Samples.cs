@@ -237,6 +237,8 @@ internal static class Samples
             new ItemsRequest(Item, new SortRange([1], [2], IsDescending: true), 20, WantsSets: true) { AllowsStale = true },
         ["items page"] = new ItemsPage(new(new([new(Item, 7, true), new(Item, 8, false)], Item, false), [Apple, null]), true),
         ["forwarded get"] = new ClientBatch([new GetRequest(1, Cart, QuorumOverrides.None, 3000, IsForwarded: true)]),
+        ["get that requires linearizable"] =
+            new ClientBatch([new GetRequest(1, Cart, QuorumOverrides.None, 3000) { RequiresLinearizable = true }]),
         ["steps"] = new StepBatch(
         [
             new(Cart, RoundStep.Promise, Ballots.Promise(7), new(2, 9, 3), StoresValue: true, KnownDigest: 5),

@@ -33,6 +33,7 @@ internal static class Courses
         ["CachesOvertakenReads"] = new(Rule.Durable, Three with { HasColdReads = true }, RaceReadsWithCommits),
         ["IgnoresGaps"] = new(Rule.ReadsSeeWrites, Three, run => ReadWithoutHolders(run, allowsStale: false)),
         ["StaleNotMarked"] = new(Rule.ReadsSeeWrites, Three, run => ReadWithoutHolders(run, allowsStale: true)),
+        ["RequirementsDropped"] = new(Rule.RequirementsHold, Three, ClaimInOrdinaryBucket),
         ["ChecksOwnRecordOnly"] = new(Rule.TrueConditions, Three, ClaimDeletedKeys),
         ["ReapedContextsPass"] = new(Rule.TrueConditions, Three with { Grace = TimeSpan.FromSeconds(4) }, PutWithReapedContext),
         ["QueriesReadOneReplica"] = new(Rule.CompleteQueries, Three, run =>
@@ -87,6 +88,13 @@ internal static class Courses
         foreach (var node in primaries) node.Disk.Room = DiskRoom.DeletesOnly;
         run.Start(primaries);
         return primaries;
+    }
+
+    private static IEnumerable<Violation> ClaimInOrdinaryBucket(ScriptedRun run)
+    {
+        run.Send(new Operation(Verb.PutIfAbsent, Items[0]) { RequiresLinearizable = true });
+        run.Send(new Operation(Verb.Get, Items[0]));
+        return run.Check();
     }
 
     private static IEnumerable<Violation> BackUpHints(ScriptedRun run)

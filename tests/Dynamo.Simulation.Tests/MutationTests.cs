@@ -38,6 +38,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.Linearizable, "linearizable+PromisesDoNotBind" },
         { Rule.Linearizable, "linearizable+ProposalsNotAdopted" },
         { Rule.Linearizable, "linearizable+RoundsSkipped" },
+        { Rule.RequirementsHold, "linearizable+RequirementsDropped" },
         { Rule.Expiry, "locks+ValuesDoNotExpire" },
         { Rule.KeptTtl, "locks+KeepTtlDropped" },
         { Rule.CompleteListing, "locks+ListingsEndEarly" },

@@ -1,5 +1,6 @@
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
+using Dynamo.Client;
 using Dynamo.Client.Admin;
 
 namespace Dynamo.Cli.Commands.Admin;

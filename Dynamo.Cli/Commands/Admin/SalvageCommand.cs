@@ -4,6 +4,7 @@ using Dynamo.Backup.Targets;
 using Dynamo.Cli.Local;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
+using Dynamo.Client;
 using Dynamo.Core.Buckets;
 
 namespace Dynamo.Cli.Commands.Admin;

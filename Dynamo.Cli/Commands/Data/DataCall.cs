@@ -15,7 +15,7 @@ internal static class DataCall
     /// <param name="updateOf">Makes the update of the command line.</param>
     public static Command Update(Command command, Func<ParseResult, DynamoUpdate> updateOf)
     {
-        var key = new KeyOptions(isWrite: true);
+        var key = new KeyOptions(isWrite: true, isDataType: true);
         var ttl = CommandLine.Ttl(
             "How long the value lives: a number with ms, s, m, h or d, or never. Default: as the bucket says.");
         var keepTtl = CommandLine.Flag("--keep-ttl", "An existing value keeps its expiry; --ttl applies to a new one.");
@@ -38,7 +38,7 @@ internal static class DataCall
     public static Command Get<T>(string type)
         where T : DynamoData
     {
-        var key = new KeyOptions(isPlainRead: true);
+        var key = new KeyOptions(isPlainRead: true, isDataType: true);
         var command = key.AddTo(new Command("get", $"Prints the {type}."));
         command.SetAction(async (parsed, cancellation) =>
         {

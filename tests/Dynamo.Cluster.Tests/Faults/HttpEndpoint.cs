@@ -49,7 +49,9 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
         var isUpdate = o.Verb is Verb.Update or Verb.Retract;
         var method = isUpdate ? HttpMethod.Post : o.IsDelete ? HttpMethod.Delete : o.IsWrite ? HttpMethod.Put : HttpMethod.Get;
         var path = $"{(isUpdate ? $"{o.Key.Kind}s".ToLowerInvariant() : "keys")}/{o.Key.Collection}";
-        using var request = RequestOf(o, method, path, Parameter("sort", o.Key.Sort));
+        using var request = RequestOf(
+            o, method, path, Parameter("sort", o.Key.Sort)
+                + Parameter("require-linearizable", o.RequiresLinearizable ? "true" : null));
         // A delete gets empty content. HttpClient resends a request without content if the node dies before it
         // responds, and then reports only the refused second connection, as if nothing had been sent.
         request.Content = isUpdate ? JsonContent.Create(BodyOf(o, o.Key.Kind))
@@ -149,6 +151,7 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
             200 or 300 => Ending.Ok,
             404 when o.Verb == Verb.Get => Ending.Ok,
             404 or 412 => Ending.Denied,
+            409 when (string?)body["code"] == "not-linearizable" => o.EndingIfNotLinearizable,
             409 or 429 => Ending.NoEffect,
             503 or 504 => Ending.Unknown,
             _ => throw new InvalidOperationException($"{o}: {body}"),

@@ -30,6 +30,9 @@ internal static class BucketMutations
                 return new Votes([.. votes.All.Select(vote => vote.Kind == VoteKind.Outbid ? Vote.InFavour : vote)]);
             case (WireMutation.ProposalsNotAdopted, Votes votes):
                 return new Votes([.. votes.All.Select(vote => vote.Set?.HasProposal() == true ? Vote.InFavour : vote)]);
+            case (WireMutation.RequirementsDropped, ClientBatch batch):
+                return new ClientBatch(
+                    [.. batch.Requests.Select(request => request with { RequiresLinearizable = false })]);
             case (WireMutation.ProtectionIgnored, AuditNote note): return note with { Buckets = [] };
             default: return message;
         }

@@ -358,4 +358,7 @@ public enum WireMutation
 
     /// <summary>The option linearizable is never turned on, so its bucket has ordinary conditional puts.</summary>
     RoundsSkipped,
+
+    /// <summary>A node does not see that a request requires a linearizable bucket.</summary>
+    RequirementsDropped,
 }

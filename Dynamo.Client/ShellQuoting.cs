@@ -1,4 +1,4 @@
-namespace Dynamo.Cli.Shared;
+namespace Dynamo.Client;
 
 /// <summary>Quotes an argument of a suggested command, so that the command can be pasted.</summary>
 internal static class ShellQuoting

@@ -1,0 +1,69 @@
+using Dynamo.Core.Errors;
+using Dynamo.Core.Indexes;
+
+namespace Dynamo.Client.Indexes;
+
+/// <summary>Carries out a <see cref="DynamoClient"/>'s requests to one declared index.</summary>
+internal sealed class DeclaredLookups(DynamoClient client, string bucket, string name)
+{
+    /// <exception cref="DynamoBadRequestException">A name is invalid.</exception>
+    public static DeclaredLookups Of(DynamoClient client, string bucket, string name)
+    {
+        CheckNames(bucket, name);
+        return new(client, bucket, name);
+    }
+
+    /// <inheritdoc cref="Of"/>
+    public static void CheckNames(string bucket, string name)
+    {
+        ArgumentNullException.ThrowIfNull(bucket);
+        if (IndexGeneration.ValidateNames(bucket, name) is { } bad) throw DynamoBadRequestException.Of(bad);
+    }
+
+    public async Task<IndexStatus> StatusAsync(CancellationToken cancellation)
+    {
+        var open = await OpenAsync(isFresh: false, cancellation).ConfigureAwait(false);
+        return await open.Reader.StatusAsync(cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Calls a function around each attempt to read the page, but not around the waits between them.</summary>
+    public async Task<T> ReadPageAsync<T>(
+        IndexQuery query, string token, Func<Func<Task<QueryPage>>, Task<T>> around, CancellationToken stop)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        ArgumentNullException.ThrowIfNull(token);
+        var (deadline, catchesUp) =
+            (client.Now + client.TimeoutOf(new(Timeout: query.Timeout)), query.CatchUp && token == "");
+        return await IndexReader.WhenReadyAsync(client, deadline, async () =>
+        {
+            var open = await OpenAsync(isFresh: catchesUp, stop, query.Party).ConfigureAwait(false);
+            var selection = open.Definition.SelectionOf(query) with { Party = query.Party };
+            if (catchesUp) await open.CatchUpAsync(deadline, stop, query.Party).ConfigureAwait(false);
+            return await around(() => ReadAsync(open, selection)).ConfigureAwait(false);
+        }, stop).ConfigureAwait(false);
+
+        async Task<QueryPage> ReadAsync(OpenGeneration open, IndexSelection selection)
+        {
+            var (records, next) = await open.Reader.PageAsync(selection, token, stop).ConfigureAwait(false);
+            return new(
+                [.. records.Select(of => new DynamoItem(of.Change.Key, of.Change.Result) { Matches = Matches })], next);
+
+            bool Matches(ReadOnlyMemory<byte> value) => open.Definition.Matches(value, query);
+        }
+    }
+
+    // The index may have been declared since the client's last directory.
+    private async Task<OpenGeneration> OpenAsync(bool isFresh, CancellationToken stop, object? party = null)
+    {
+        var site = await client.CurrentSiteAsync(stop).ConfigureAwait(false);
+        var state = (await client.DirectoryAsync(site, stop).ConfigureAwait(false)).State;
+        if (OpenGeneration.Of(client, site, state, bucket, name) is { } known && !isFresh) return known;
+        state = await client.LatestStateAsync(site, first: null, stop).ConfigureAwait(false);
+        if (OpenGeneration.Of(client, site, state, bucket, name) is { } latest) return latest;
+        // The directory hides the buckets that the credential may not read.
+        var settings = new RequestSettings(R: 1) { Party = party };
+        var probe = await client.TryGetAsync(new(name, bucket), settings, stop).ConfigureAwait(false);
+        throw probe.Error is { Code: FailureCodes.Forbidden } refusal
+            ? refusal : MissingIndex.Refusal(state, bucket, name);
+    }
+}

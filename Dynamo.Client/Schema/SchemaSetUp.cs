@@ -1,0 +1,101 @@
+using Dynamo.Client.Admin;
+using Dynamo.Core.Indexes;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
+using Dynamo.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Dynamo.Client.Schema;
+
+/// <summary>Sets the options of declared buckets that were never set, by the administrator's usual commands.</summary>
+internal sealed class SchemaSetUp(DynamoClient client, ILogger log, CancellationToken cancellation)
+{
+    // A command waits for rounds of gossip and for every member's disk.
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly DynamoAdmin _admin = DynamoAdmin.In(client.Actors);
+
+    /// <returns>The differences that remain.</returns>
+    public async Task<IReadOnlyList<BucketDifference>> RunAsync(IReadOnlyList<DeclaredBucket> buckets)
+    {
+        var contact = await FindContactAsync().ConfigureAwait(false);
+        var spread = new StateSpread(_admin.Nodes, contact, client.Timeout, cancellation) { ReadsLinks = true };
+        var cluster = await spread.UntilAsync(Agree, CommandTimeout).ConfigureAwait(false);
+        List<BucketDifference> remaining = [];
+        foreach (var bucket in buckets)
+            remaining.AddRange(await SetUpAsync(contact, bucket, cluster).ConfigureAwait(false));
+        foreach (var difference in remaining) log.LogWarning("{Difference}", difference);
+        // The program's next request and health check must not wait for the client's refresh.
+        var latest = await _admin.DirectoryAsync(contact, CommandTimeout, cancellation).ConfigureAwait(false);
+        await client.AdoptAsync(latest, cancellation).ConfigureAwait(false);
+        return remaining;
+
+        bool Agree(ClusterState one, ClusterState other) => buckets.All(bucket =>
+            one.BucketTable[bucket.Name] with { Move = null } == other.BucketTable[bucket.Name] with { Move = null });
+    }
+
+    private async Task<NodeAddress> FindContactAsync()
+    {
+        var known = await client.FirstSiteAsync(cancellation).ConfigureAwait(false);
+        foreach (var member in known.State.Present.OrderBy(member => known.Unreachable.Contains(member.Id)))
+        {
+            var asking = _admin.Nodes.RingDirectoryAsync(member.Address, client.Timeout, cancellation);
+            var its = (await DynamoResult.OfAsync(asking).ConfigureAwait(false)).Value;
+            if (its is not null && !Completeness.MayLackBucketOptions(its.State)) return member.Address;
+        }
+        throw new DynamoUnavailableException("no bucket was set up, because no node responds that has met its cluster");
+    }
+
+    private async Task<List<BucketDifference>> SetUpAsync(
+        NodeAddress contact, DeclaredBucket bucket, ClusterDirectory cluster)
+    {
+        List<BucketDifference> remaining = [];
+        // A peer may have set the option without this site knowing yet, and the later change would win in all sites.
+        var whyStopped = cluster.State.Links.PeersOf(cluster.ClusterName).Any() ? "the cluster is linked" : null;
+        foreach (var need in UnmetNeed.Of(bucket, cluster))
+        {
+            var reason = whyStopped ?? need.WhyKept;
+            try
+            {
+                reason ??= await TryMeetAsync(contact, need).ConfigureAwait(false);
+            }
+            catch (DynamoException e)
+            {
+                // Any other option would keep the next set-up from making the bucket linearizable.
+                (reason, whyStopped) = (e.Message, "an earlier step for the bucket has failed");
+            }
+            var difference = need.Difference;
+            if (reason is null) log.LogInformation("Ran {Command}", difference.Command);
+            else remaining.Add(difference with { Description = $"{difference.Description} (not set up: {reason})" });
+        }
+        return remaining;
+    }
+
+    /// <returns>Why the need is left unmet; null: it is met now.</returns>
+    private async Task<string?> TryMeetAsync(NodeAddress contact, UnmetNeed need)
+    {
+        var patch = need.Patch;
+        if (need.DiscardsSiblings && await FindSiblingsAsync(patch.Bucket).ConfigureAwait(false) is { } key)
+            return $"the key {key} has siblings or a data type, which last-write-wins would discard";
+        var change = patch.Index is var (register, declaration)
+            ? _admin.SetIndexAsync(
+                contact, patch.Bucket, register[IndexGeneration.RegisterPrefix.Length..],
+                IndexDeclaration.Decode(declaration), CommandTimeout, cancellation)
+            : _admin.PatchBucketAsync(contact, patch, CommandTimeout, cancellation: cancellation);
+        await change.ConfigureAwait(false);
+        return null;
+    }
+
+    private ValueTask<DynamoKey?> FindSiblingsAsync(string bucket)
+    {
+        var keys = client.ListAsync(bucket, cancellation: cancellation);
+        return Concurrently.SelectAsync(keys, BatchReads.MaxInFlight, KeyIfHasSiblingsAsync, cancellation)
+            .FirstOrDefaultAsync(key => key is not null, cancellation);
+    }
+
+    private async Task<DynamoKey?> KeyIfHasSiblingsAsync(DynamoKey key, CancellationToken stop)
+    {
+        var got = await client.GetAsync(key, RequestSettings.Fresh(null), stop).ConfigureAwait(false);
+        return got.Values.Count > 1 || got.Data.Count > 0 ? key : default(DynamoKey?);
+    }
+}

@@ -1,0 +1,164 @@
+using System.Reflection;
+using System.Text.Json;
+using Dynamo.Client.DataTypes;
+using Dynamo.Client.Indexes;
+using Dynamo.Client.Schema;
+using Dynamo.Client.Typed;
+using Dynamo.Core.Errors;
+using Dynamo.Core.Indexes;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Dynamo.Client.Tests;
+
+/// <summary>A program needs only <see cref="IDynamoClient"/>, and may decorate or mock it.</summary>
+public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
+{
+    private static readonly IndexQuery Oslo = new("Oslo") { CatchUp = true };
+
+    [Fact]
+    public async Task A_typed_lookup_behind_a_decorator_leaves_out_a_key_whose_resolved_value_lacks_the_term()
+    {
+        await node.Cluster.DeclareIndexAsync("users", "city", new("city"));
+        var users = new Decorator(node.Client).Bucket(
+            "users", DynamoCodec.Document<User>(), ConflictResolver.LastWriter<User, int>(user => user.Version));
+        await users.OverwriteAsync("stays", new("Oslo", 1));
+        await users.PutAsync("moves", new("Oslo", 1), DynamoContext.None);
+        await users.PutAsync("moves", new("Rome", 2), DynamoContext.None);
+
+        Assert.Equal("stays", (await users.DeclaredIndex("city").FindAsync(Oslo).SingleAsync()).Key);
+        Assert.NotEqual(IndexState.Building, (await users.DeclaredIndex("city").StatusAsync()).State);
+    }
+
+    [Fact]
+    public async Task A_mock_answers_a_lookup_with_a_page()
+    {
+        var mock = DispatchProxy.Create<IDynamoClient, OnePage>();
+
+        var match = await mock.Bucket("users", DynamoCodec.Document<User>()).DeclaredIndex("city").FindAsync("Oslo")
+            .SingleAsync();
+
+        Assert.Equal(("u1", "Oslo"), (match.Key, match.Value.City));
+        Assert.Single((await mock.DeclaredIndex("users", "city").FindPageAsync("Oslo")).Items);
+    }
+
+    [Fact]
+    public async Task A_decorator_written_for_0_11_0_keeps_working_and_names_the_member_that_a_lookup_needs()
+    {
+        await node.Cluster.DeclareIndexAsync("old", "city", new("city"));
+        await node.Client.DeclaredIndex("old", "city").FindPageAsync(Oslo);
+        var services = new ServiceCollection().AddLogging()
+            .AddSingleton(_ => DynamoClient.Create(node.Cluster.ClientOptions))
+            .AddSingleton<IDynamoClient>(provider => new Decorator0110(provider.GetRequiredService<DynamoClient>()))
+            .AddDynamoBucket("old", DynamoCodec.Text);
+        services.AddHealthChecks().AddDynamo().AddDynamoDeclaredIndex("old", "city");
+        await using var provider = services.BuildServiceProvider();
+        var old = provider.GetRequiredService<DynamoBucket<string>>();
+
+        Assert.True((await old.TryPutIfAbsentAsync("k", "v")).IsDone);
+        Assert.Equal(
+            FailureCodes.NotLinearizable, (await old.RequireLinearizable().TryOverwriteAsync("k", "w")).Error?.Code);
+        Assert.NotEqual(HealthStatus.Unhealthy,
+            (await provider.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status);
+        var lookup = await Assert.ThrowsAsync<NotSupportedException>(
+            () => old.DeclaredIndex("city").FindPageAsync("Oslo"));
+        Assert.Equal("Decorator0110 does not implement FindPageAsync", lookup.Message);
+    }
+
+    [Fact]
+    public async Task The_try_twins_of_a_typed_bucket_return_a_failed_condition()
+    {
+        var items = node.Client.Bucket("twins", DynamoCodec.Text).Collection("k");
+        var first = (await items.TryPutIfAbsentAsync("a", "1")).Value!.Context;
+        var second = (await items.TryOverwriteAsync("a", "2")).Value!.Context;
+
+        Assert.IsType<DynamoConditionException>((await items.TryPutIfAbsentAsync("a", "3")).Error);
+        Assert.IsType<DynamoConditionException>((await items.TryPutIfUnchangedAsync("a", "3", first)).Error);
+        Assert.IsType<DynamoConditionException>((await items.TryDeleteIfUnchangedAsync("a", first)).Error);
+        Assert.True((await items.TryDeleteAsync("a", second)).IsDone);
+        Assert.False((await items.GetAsync("a")).IsFound);
+    }
+
+    [Fact]
+    public async Task A_map_is_written_as_JSON_in_the_format_of_HTTP()
+    {
+        await node.Client.ApplyAsync("cart", DynamoUpdate.Map([new("apple", DynamoUpdate.Increment(2))]));
+
+        var json = JsonSerializer.Serialize(await node.Client.GetMapAsync("cart"), JsonSerializerOptions.Web);
+
+        Assert.Equal("""[{"field":"apple","type":"counter","value":2}]""", json);
+    }
+
+    [Fact]
+    public async Task Every_call_names_a_null_argument()
+    {
+        await node.Cluster.DeclareIndexAsync("nulls", "city", new("city"));
+        var bucket = node.Client.Bucket("nulls", DynamoCodec.Text);
+        object[] targets =
+            [node.Client, bucket, bucket.Collection("k"), bucket.DeclaredIndex("city"),
+                node.Client.DeclaredIndex("nulls", "city")];
+        var nullability = new NullabilityInfoContext();
+        var calls = (
+            from target in targets
+            from method in target.GetType()
+                .GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly)
+            from parameter in method.GetParameters()
+            where !parameter.ParameterType.IsValueType
+                && (parameter.Name == "value" || nullability.Create(parameter).WriteState == NullabilityState.NotNull)
+            select (target, method, parameter)).ToArray();
+        List<string> unnamed = [];
+
+        foreach (var (target, method, parameter) in calls)
+        {
+            object?[] arguments =
+                [.. method.GetParameters().Select(other => other == parameter ? null : SampleOf(other))];
+            var error = await Record.ExceptionAsync(
+                () => CallAsync(target, method, arguments).WaitAsync(TimeSpan.FromSeconds(30)));
+            if ((error as ArgumentNullException)?.ParamName != parameter.Name)
+                unnamed.Add($"{target.GetType().Name}.{method.Name}({parameter.Name}): {error?.Message}");
+        }
+
+        Assert.NotEmpty(calls);
+        Assert.True(unnamed.Count == 0, string.Join('\n', unnamed));
+    }
+
+    private static async Task CallAsync(object target, MethodInfo method, object?[] arguments)
+    {
+        var result = method.Invoke(target, BindingFlags.DoNotWrapExceptions, null, arguments, null);
+        if (result is Task task) await task;
+        if (result is IAsyncEnumerable<object> objects) await objects.AnyAsync();
+        if (result is IAsyncEnumerable<DynamoKey> keys) await keys.AnyAsync();
+    }
+
+    private static object? SampleOf(ParameterInfo parameter)
+    {
+        if (parameter.HasDefaultValue) return parameter.DefaultValue;
+        object[] samples =
+        [
+            parameter.Name == "token" ? "" : "nulls",
+            new DynamoKey("k"), (DynamoSortKey)"s", new DynamoQuery("k"), Oslo,
+            (Func<string?, string>)(_ => "v"), (Func<string?, bool>)(_ => true),
+        ];
+        return Array.Find(samples, parameter.ParameterType.IsInstanceOfType);
+    }
+
+    public sealed record User(string City, int Version = 0);
+
+    public class OnePage : DispatchProxy
+    {
+        protected override object Invoke(MethodInfo? targetMethod, object?[]? args) => Task.FromResult(
+            new QueryPage([new(new("u1", "users"), new(["""{"city":"Oslo"}"""u8.ToArray()], default, 1))], Next: null));
+    }
+
+    private sealed class Decorator(DynamoClient client) : Decorator0110(client), IDynamoClient
+    {
+        private IDynamoClient Inner => client;
+
+        Task<QueryPage> IDynamoClient.FindPageAsync(
+            string bucket, string index, IndexQuery query, string token, CancellationToken cancellation) =>
+            Inner.FindPageAsync(bucket, index, query, token, cancellation);
+
+        Task<IndexStatus> IDynamoClient.IndexStatusAsync(string bucket, string index, CancellationToken cancellation) =>
+            Inner.IndexStatusAsync(bucket, index, cancellation);
+    }
+}

@@ -1,0 +1,243 @@
+using System.Collections.Concurrent;
+using Dynamo.Client.Admin;
+using Dynamo.Client.Documents;
+using Dynamo.Client.Schema;
+using Dynamo.Client.Typed;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Errors;
+using Dynamo.Core.Indexes;
+using Dynamo.Testing;
+using Dynamo.Tests.Support;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Dynamo.Client.Tests;
+
+/// <summary>Declared buckets: their check, and their set-up.</summary>
+public sealed class SchemaTests(OneNode node) : IClassFixture<OneNode>
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly IndexDeclaration City =
+        new("home town") { IgnoresCase = true, SortPath = "at", SortType = IndexSortType.Time };
+
+    [Fact]
+    public async Task A_declaration_only_checks_until_the_set_up_is_called()
+    {
+        await using var services = await ConnectAsync(node.Cluster, all => all
+            .AddDynamoBucket("names", DynamoCodec.Text, new() { Linearizable = true, Feed = TimeSpan.FromHours(2) })
+            .AddDynamoBucket(
+                "users", DynamoCodec.Bytes, new() { Feed = TimeSpan.FromDays(1), Indexes = { ["city"] = City } })
+            .AddDynamoBucket("cache", new BucketNeeds { Conflicts = ConflictMode.LastWriteWins }));
+        var names = services.GetRequiredService<DynamoBucket<string>>();
+
+        var before = await HealthAsync(services);
+        Assert.Equal(HealthStatus.Unhealthy, before.Status);
+        Assert.Equal(
+            [
+                "bucket names is not linearizable; run: dynamo admin bucket names --linearizable on",
+                "bucket names has no feed; run: dynamo admin bucket names --feed 2h",
+                "bucket users has no feed; run: dynamo admin bucket users --feed 1d",
+                "bucket users has no index city; run: dynamo admin index users city --path \"home town\" --ignore-case "
+                    + "--sort-path at --sort-type time",
+                "bucket cache has the conflict mode siblings, and needs last-write-wins; "
+                    + "run: dynamo admin bucket cache --conflicts last-write-wins",
+            ],
+            before.Description!.Split('\n'));
+        Assert.Equal(FailureCodes.NotLinearizable, (await names.TryPutIfAbsentAsync("ada", "u1")).Error?.Code);
+        await node.Client.OverwriteAsync(new("early", "cache"), "v"u8.ToArray());
+
+        Assert.Empty(await services.SetUpDynamoBucketsAsync());
+
+        Assert.Equal(HealthStatus.Healthy, (await HealthAsync(services)).Status);
+        await names.PutIfAbsentAsync("ada", "u1");
+        var options = await OptionsAsync("names", "users", "cache");
+        Assert.Empty(await services.SetUpDynamoBucketsAsync());
+        Assert.Equal(options, await OptionsAsync("names", "users", "cache"));
+    }
+
+    [Fact]
+    public async Task The_set_up_changes_nothing_that_was_set_and_discards_no_sibling()
+    {
+        var (admin, contact) = (node.Admin, node.Address);
+        await admin.ChangeBucketAsync(contact, "has-options", options => options with { WarnSiblings = 7 }, Timeout);
+        await admin.SetLinearizableAsync(contact, "was-off", isLinearizable: false, Timeout);
+        await admin.DeclareIndexAsync(contact, "indexed", "city", new("city"), Timeout);
+        await admin.DeclareIndexAsync(contact, "indexed", "dropped", new("city"), Timeout);
+        await admin.DropIndexAsync(contact, "indexed", "dropped", Timeout);
+        await admin.SetFeedAsync(contact, "feed-off", TimeSpan.FromHours(1), Timeout);
+        await admin.SetFeedAsync(contact, "feed-off", retention: null, Timeout);
+        await node.Client.OverwriteAsync(new("k", "claimed"), "v"u8.ToArray());
+        await node.Client.PutAsync(new("k", "filled"), "v"u8.ToArray(), DynamoContext.None);
+        await node.Client.PutAsync(new("k", "filled"), "w"u8.ToArray(), DynamoContext.None);
+        var day = TimeSpan.FromDays(1);
+        await using var services = await ConnectAsync(node.Cluster, all => all
+            .AddDynamoBucket("has-options", new BucketNeeds { Linearizable = true })
+            .AddDynamoBucket("was-off", new BucketNeeds { Linearizable = true })
+            .AddDynamoBucket(
+                "indexed", new BucketNeeds { Feed = day, Indexes = { ["city"] = City, ["dropped"] = City } })
+            .AddDynamoBucket("feed-off", new BucketNeeds { Indexes = { ["city"] = City } })
+            .AddDynamoBucket("claimed", new BucketNeeds { Linearizable = true, Feed = day })
+            .AddDynamoBucket("filled", new BucketNeeds { Conflicts = ConflictMode.LastWriteWins }));
+        string[] buckets = ["has-options", "was-off", "indexed", "feed-off", "claimed", "filled"];
+        var before = await OptionsAsync(buckets);
+
+        var remaining = await services.SetUpDynamoBucketsAsync();
+
+        string[] reasons =
+        [
+            "has options already", "has options already", "of 1h, and needs 1d (not set up: it was set before",
+            "on city, and needs it on home town", "no index dropped (not set up: it was set before",
+            "feed was turned off",
+            "needs an empty bucket", "an earlier step", "has siblings",
+        ];
+        Assert.Equal(reasons.Length, remaining.Count);
+        Assert.All(reasons.Zip(remaining), pair => Assert.Contains(pair.First, pair.Second.Description));
+        Assert.Equal(before, await OptionsAsync(buckets));
+    }
+
+    [Fact]
+    public async Task A_missing_index_or_feed_only_degrades_and_the_log_follows_the_cluster()
+    {
+        var log = new Lines();
+        await using var services = await ConnectAsync(node.Cluster, all => all.AddLogging(to => to.AddProvider(log))
+            .AddDynamoBucket(
+                "logged", new BucketNeeds { Feed = TimeSpan.FromHours(1), Indexes = { ["city"] = new("city") } }));
+        Assert.Equal(HealthStatus.Degraded, (await HealthAsync(services)).Status);
+        var check = services.GetServices<IHostedService>().OfType<SchemaCheck>().Single();
+
+        await check.StartAsync(default);
+
+        Assert.StartsWith("Warning: bucket logged has no feed; run: dynamo admin", log.Take());
+        Assert.StartsWith("Warning: bucket logged has no index city", log.Take());
+        await node.Cluster.DeclareIndexAsync("logged", "city", new("city"));
+        Assert.StartsWith("Information: the cluster meets", log.Take());
+        await check.StopAsync(default);
+    }
+
+    [Fact]
+    public async Task Without_a_client_the_check_says_so_and_does_not_throw()
+    {
+        await using var services = new ServiceCollection().AddLogging()
+            .AddDynamoClient(_ => throw new FormatException("no contacts"))
+            .AddDynamoBucket("names", DynamoCodec.Text).BuildServiceProvider();
+
+        var health = await HealthAsync(services);
+
+        Assert.Equal((HealthStatus.Degraded, "the declared buckets are not checked: no contacts"),
+            (health.Status, health.Description));
+    }
+
+    [Fact]
+    public async Task Two_buckets_of_one_type_must_be_injected_by_name()
+    {
+        await using var services = new ServiceCollection().AddSingleton<IDynamoClient>(node.Client)
+            .AddDynamoBucket("a", DynamoCodec.Text, new() { Linearizable = true })
+            .AddDynamoBucket("b", DynamoCodec.Text).BuildServiceProvider();
+
+        var refusal = Assert.Throws<InvalidOperationException>(services.GetRequiredService<DynamoBucket<string>>);
+
+        Assert.Contains("FromKeyedServices", refusal.Message);
+        Assert.Equal("b", services.GetRequiredKeyedService<DynamoBucket<string>>("b").Name);
+    }
+
+    [Fact]
+    public void A_declaration_that_no_cluster_can_meet_is_refused_at_once()
+    {
+        var services = new ServiceCollection().AddDynamoBucket("a", DynamoCodec.Text);
+        (string Name, BucketNeeds Needs, string Reason)[] declarations =
+        [
+            ("a", new(), "declared twice"),
+            ("", new(), "bucket"),
+            ("b", new() { Linearizable = true, Conflicts = ConflictMode.LastWriteWins }, "cannot be last-write-wins"),
+            ("b", new() { Feed = TimeSpan.FromSeconds(1) }, "from 10 seconds"),
+            ("b", new() { Indexes = { ["city"] = new("$.city") } }, "joined by dots"),
+        ];
+
+        Assert.All(declarations, bad =>
+            Assert.Contains(bad.Reason,
+                Assert.Throws<ArgumentException>(() => services.AddDynamoBucket(bad.Name, bad.Needs)).Message));
+    }
+
+    [Fact]
+    [Trait("Level", "Soak")]
+    public async Task In_a_linked_cluster_the_set_up_only_reports()
+    {
+        await using var east = await TestCluster.StartAsync(1);
+        await east.AddDatacenterAsync("west", nodes: 1);
+        await using var services = await ConnectAsync(east, all =>
+            all.AddDynamoBucket("users", new BucketNeeds { Feed = TimeSpan.FromDays(1) }));
+
+        Assert.Contains("the cluster is linked", Assert.Single(await services.SetUpDynamoBucketsAsync()).Description);
+
+        Assert.Equal(HealthStatus.Degraded, (await HealthAsync(services)).Status);
+    }
+
+    [Fact]
+    [Trait("Level", "Soak")]
+    public async Task A_set_up_that_has_failed_for_an_absent_node_can_be_repeated()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var services = await ConnectAsync(cluster, all =>
+            all.AddDynamoBucket("names", new BucketNeeds { Linearizable = true, Feed = TimeSpan.FromDays(1) }));
+        await cluster.CrashAsync(cluster.Nodes[0]);
+        await cluster.AwaitMembershipAsync();
+
+        Assert.Contains("has not reached n1", (await services.SetUpDynamoBucketsAsync())[0].Description);
+
+        await cluster.RestartAsync(cluster.Nodes[0]);
+        Assert.Empty(await services.SetUpDynamoBucketsAsync());
+        await cluster.CrashAsync(cluster.Nodes[1]);
+        await cluster.AwaitMembershipAsync();
+        Assert.Empty(await services.SetUpDynamoBucketsAsync());
+    }
+
+    private static async Task<ServiceProvider> ConnectAsync(
+        TestCluster cluster, Func<IServiceCollection, IServiceCollection> declare)
+    {
+        var services = declare(new ServiceCollection().AddLogging().AddDynamoClient(cluster.ClientOptions))
+            .BuildServiceProvider();
+        await services.GetRequiredService<IDynamoClient>().GetAsync("connected");
+        return services;
+    }
+
+    private static async Task<HealthReportEntry> HealthAsync(IServiceProvider services) =>
+        (await services.GetRequiredService<HealthCheckService>().CheckHealthAsync())
+            .Entries[DynamoSchema.HealthCheckName];
+
+    private async Task<string[]> OptionsAsync(params string[] buckets)
+    {
+        var cluster = await node.Admin.DirectoryAsync(node.Address, Timeout);
+        var indexes = await node.Admin.IndexesAsync(node.Address, Timeout);
+        return
+        [
+            .. buckets.Select(
+                bucket => BucketDocument.Of(bucket, new ChangedBucket(cluster, bucket, []), []).ToJsonString()),
+            .. indexes.Select(index => $"{index.Bucket}/{index.Name} {index.Declaration}"),
+        ];
+    }
+
+    private sealed class Lines : ILoggerProvider, ILogger
+    {
+        private readonly BlockingCollection<string> _lines = [];
+
+        public string Take() => _lines.TryTake(out var line, Given.Long) ? line : "no line";
+
+        public ILogger CreateLogger(string categoryName) =>
+            categoryName == "Dynamo.Client.Schema"
+                ? this : Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+            Func<TState, Exception?, string> formatter) =>
+            _lines.Add($"{logLevel}: {formatter(state, exception)}");
+
+        public void Dispose() => _lines.Dispose();
+    }
+}

@@ -1,0 +1,110 @@
+using Dynamo.Client;
+using Dynamo.Client.Typed;
+using Dynamo.Core.Errors;
+using Dynamo.Core.Membership;
+using Dynamo.Protocol;
+using Dynamo.Simulation.Tests.World;
+using static Dynamo.Simulation.Tests.Linearizable.LinearizableStage;
+
+namespace Dynamo.Simulation.Tests.Linearizable;
+
+/// <summary>Requests that require a linearizable bucket.</summary>
+public sealed class RequirementTests
+{
+    private static readonly RequestSettings Required = new() { RequireLinearizable = true };
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_ordinary_bucket_refuses_every_call_of_a_typed_bucket_until_it_is_switched(bool holdsLevel) => Run(
+        isOn: false, options: new(Nodes: 3, Partitions: 4) { HoldsLevel = holdsLevel }, test: stage =>
+    {
+        var isSent = false;
+        stage.Cluster.World.Arrived += (_, message) =>
+            isSent |= message is ClientBatch batch && batch.Requests.Any(request => request.RequiresLinearizable);
+        var names = stage.Client.Bucket(Bucket, DynamoCodec.Text).RequireLinearizable();
+        Func<Task>[] calls =
+        [
+            () => names.GetAsync("ann"), () => names.PutIfAbsentAsync("ann", "1"),
+            () => names.OverwriteAsync("ann", "1"),
+            () => names.PutAsync("ann", "1", default), () => names.PutIfUnchangedAsync("ann", "1", default),
+            () => names.DeleteAsync("ann", default), () => names.DeleteIfUnchangedAsync("ann", default),
+            () => names.RemoveAsync("ann"), () => names.UpdateAsync("ann", _ => "1", new(R: 2)),
+            () => names.UpdateIfAsync("ann", _ => false, _ => "1"), () => names.ListAsync().ToListAsync().AsTask(),
+            () => names.Collection("ann").PutIfAbsentAsync("a", "1"), () => names.Collection("ann").QueryPageAsync(),
+            () => names.WriteAllAsync(new KeyValuePair<string, string>[] { new("ann", "1") }.ToAsyncEnumerable()),
+        ];
+
+        Assert.All(calls, call => AssertRefused(stage.Fails<DynamoBadRequestException>(call())));
+
+        Assert.All(stage.Cluster.Nodes, node => Assert.Equal(0, node.Engine!.Figures.Keys));
+        stage.Switch(isOn: true);
+        stage.Pass(3);
+        stage.Await(names.PutIfAbsentAsync("ann", "1"));
+        Assert.IsType<DynamoConditionException>(stage.Await(names.TryPutIfAbsentAsync("ann", "2")).Error);
+        // A node of 0.11.0 would drop the whole batch.
+        Assert.Equal(holdsLevel ? FeatureLevel.V0110 : FeatureLevel.V0120, stage.Cluster.State.Level);
+        Assert.Equal(!holdsLevel, isSent);
+    });
+
+    [Fact]
+    public void The_nodes_refuse_although_the_client_still_knows_the_bucket_as_linearizable() => Run(stage =>
+    {
+        stage.Pass(3);
+        stage.Cluster.World.Network.Cut("client", "n1");
+        stage.Cluster.World.Network.Cut("client", "n2");
+        stage.Cluster.World.Network.Cut("client", "n3");
+        stage.Switch(isOn: false);
+        stage.Cluster.World.Network.Heal();
+
+        var claim = stage.Await(stage.Client.TryPutIfAbsentAsync(KeyOf("ann"), Bytes("1"), Required));
+
+        Assert.False(claim.IsDone);
+        Assert.All(stage.RecordsOf("ann"), record => Assert.True(record.IsEmpty));
+    });
+
+    [Fact]
+    public void A_wiped_founder_that_is_alone_grants_no_name_and_serves_no_stale_get() => Run(stage =>
+    {
+        stage.Claim("ann", "1");
+        foreach (var node in stage.Cluster.Nodes) stage.Cluster.Kill(node, losesTail: false);
+        stage.Cluster.Nodes[0].Disk.Wipe();
+        stage.Cluster.Start(stage.Cluster.Nodes[0]);
+        var newcomer = stage.Cluster.Client("newcomer", resendsPuts: false);
+        stage.Pass(30);
+
+        var claim = stage.Await(newcomer.TryPutIfAbsentAsync(KeyOf("ann"), Bytes("2"), Required with { R = 1, W = 1 }));
+        var get = stage.Await(newcomer.TryGetAsync(KeyOf("ann"), Required with { AllowStale = true }));
+
+        AssertRefused(claim.Error);
+        AssertRefused(get.Error);
+        Assert.Equal(0, stage.Cluster.Nodes[0].Engine!.Figures.Keys);
+    });
+
+    [Fact]
+    public void A_client_passes_over_a_wiped_founder_that_is_cut_off() => Run(stage =>
+    {
+        string[] names = [.. Enumerable.Range(0, 12).Select(i => $"name{i}")];
+        foreach (var name in names) stage.Claim(name, "1");
+        var founder = stage.Cluster.Nodes[0];
+        stage.Cluster.Kill(founder, losesTail: false);
+        founder.Disk.Wipe();
+        stage.Cluster.World.Network.Cut("n1", "n2");
+        stage.Cluster.World.Network.Cut("n1", "n3");
+        stage.Cluster.Start(founder);
+        stage.Pass(30);
+
+        foreach (var name in names)
+        {
+            Assert.True(stage.Await(stage.Client.GetAsync(KeyOf(name), Required with { AllowStale = true })).IsFound);
+            stage.Fails<DynamoConditionException>(stage.Client.PutIfAbsentAsync(KeyOf(name), Bytes("2"), Required));
+        }
+    });
+
+    private static void AssertRefused(DynamoException? error)
+    {
+        Assert.Equal(FailureCodes.NotLinearizable, error?.Code);
+        Assert.Contains($"the bucket {Bucket}", error!.Message);
+        Assert.False(error.MayHaveTakenEffect);
+    }
+}
