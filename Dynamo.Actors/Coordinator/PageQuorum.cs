@@ -90,12 +90,16 @@ internal sealed class PageQuorum<TPage>
         MayBeStale = _allowsStale && _listed.Count > 0;
         var reason = (_isChanging ? "the ring or N is changing, and " : "")
             + $"{had} of the {needed} replicas needed listed partition {_partition}{_refusal}"
+            + NodeNames.MissingIn(_request.BucketName, MissingNodes())
             + (_hintsAtStale ? $"; {StaleReadRules.Hint}" : "");
         return MayBeStale ? null : new RequestFailed(_request.Id, FailureKind.QuorumNotMet, reason, needed, had);
     }
 
     private (int Needed, int Had)? Shortfall() => QuorumGroup.Shortfall(_groups, HasListed, min: 1)
         ?? (_refusers == _listed.Count && _late.Count > 0 ? (_refusers + 1, _refusers) : null);
+
+    private NodeId[] MissingNodes() =>
+        [.. _groups.SelectMany(group => group.Nodes).Distinct().Where(node => !HasListed(node))];
 
     private bool HasListed(NodeId node) => _listed.Exists(listed => listed.Replica.Node == node);
 

@@ -52,7 +52,7 @@ internal abstract class QuorumRequest(RequestContext context, ClientCall call) :
                         TraceParent.End(_span, outcome.IsFailure || outcome.IsRefusal ? outcome.GetType().Name : null);
                     if (outcome.IsMeasured) Context.Node.Pace.Record(Context.Now - StartedAt);
                     Context.Admission.Release(Call, StartedAt, outcome);
-                    Decided(outcome);
+                    Decided(WithMissingNodes(outcome));
                     break;
                 case Effect.Done:
                     Context.Quorums.Remove(this);
@@ -96,6 +96,15 @@ internal abstract class QuorumRequest(RequestContext context, ClientCall call) :
         Context.Current = this;
         return !Coordination.IsOver;
     }
+
+    private Outcome WithMissingNodes(Outcome outcome) => outcome switch
+    {
+        Outcome.NotMet notMet => notMet with { Reason = notMet.Reason + MissingNodes() },
+        Outcome.OwnStoreLate late => late with { Reason = late.Reason + MissingNodes() },
+        _ => outcome,
+    };
+
+    private string MissingNodes() => NodeNames.MissingIn(Key.Bucket, Coordination.MissingPrimaries(Context.Now));
 
     private void AddToTop(Outcome outcome)
     {

@@ -250,7 +250,8 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
         var (needed, had) = _electorate.Shortfall(_inFavour.Contains) ?? (_electorate.Majority, _inFavour.Count);
         var reason = _isOutbid || had >= needed
             ? "the key is linearizable, and other requests for it kept this one from finishing in time"
-            : $"the key is linearizable, and only {had} of the {needed} primaries needed have voted";
+            : $"the key is linearizable, and only {had} of the {needed} primaries needed have voted"
+                + NodeNames.MissingIn(key.Bucket, [.. _electorate.Voters.Except(_inFavour)]);
         var isChosen = Step == RoundStep.Commit && operation is RegisterOperation.Change && _result.Refusal is null;
         End(new RoundEffect.Failed(reason, needed, had, MayBeWritten: _proposed.Count > 0 || isChosen), effects);
     }

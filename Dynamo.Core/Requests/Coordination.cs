@@ -56,6 +56,14 @@ public abstract class Coordination
         return now + (timeout < max ? timeout : max);
     }
 
+    /// <summary>The primaries that are down, have failed, or have let the deadline pass.</summary>
+    internal NodeId[] MissingPrimaries(TimeSpan now)
+    {
+        var present = Participants
+            .Where((_, place) => Quorum.HasAcked(place) || (now < _deadline && !Quorum.HasAnswered(place)));
+        return [.. Replicas.Primaries.ToArray().Except(present.Select(participant => participant.Node))];
+    }
+
     /// <summary>A participant refused, cannot be reached, or did not answer in time.</summary>
     /// <param name="isLate">There was no answer in time; one may still come.</param>
     public void Failed(int place, bool isLate, TimeSpan now, ClusterView view, List<Effect> effects)

@@ -255,7 +255,7 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
         LetReplicasTimeOut();
         var failed = ExpectFailure(FailureKind.QuorumNotMet);
         Assert.Equal((2, 1), (failed.Needed, failed.Had));
-        Assert.Equal("1 of the 2 needed answered", failed.Reason);
+        Assert.Equal("1 of the 2 needed answered (bucket default; missing: n2, n3)", failed.Reason);
     }
 
     [Fact]
@@ -278,7 +278,9 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
         Ask(Get(KeyOf(Given.N1), timeoutMs: 10_000));
         ExpectRead(Replica, Apple);
         SkippingClock.Skip(Sys, TimeSpan.FromSeconds(10));
-        Assert.Equal("1 of the 2 needed answered in time", ExpectFailure(FailureKind.QuorumNotMet).Reason);
+        Assert.Equal(
+            "1 of the 2 needed answered in time (bucket default; missing: n2, n3)",
+            ExpectFailure(FailureKind.QuorumNotMet).Reason);
     }
 
     [Fact]

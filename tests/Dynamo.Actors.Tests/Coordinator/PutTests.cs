@@ -129,7 +129,9 @@ public sealed class PutTests(Peers peers) : CoordinatorTest(peers)
         ExpectWrite(n3, WriteOutcome.Refused);
         var failed = ExpectFailure(FailureKind.QuorumNotMet);
         Assert.Equal((2, 1), (failed.Needed, failed.Had));
-        Assert.Equal("1 of the 2 needed answered; the write may still take effect", failed.Reason);
+        Assert.Equal(
+            "1 of the 2 needed answered; the write may still take effect (bucket default; missing: n2, n3)",
+            failed.Reason);
     }
 
     [Fact]
@@ -266,7 +268,7 @@ public sealed class PutTests(Peers peers) : CoordinatorTest(peers)
         var failed = ExpectFailure(FailureKind.QuorumNotMet);
         Assert.Equal((2, 0), (failed.Needed, failed.Had));
         Assert.StartsWith("0 of the 2 needed answered in time", failed.Reason, StringComparison.Ordinal);
-        Assert.EndsWith("; the write may still take effect", failed.Reason, StringComparison.Ordinal);
+        Assert.Contains("; the write may still take effect (bucket default", failed.Reason, StringComparison.Ordinal);
         // A second delivery must therefore not become another write.
         Ask(put);
         Ask(Put(KeyOf(Given.N1), "pear"));

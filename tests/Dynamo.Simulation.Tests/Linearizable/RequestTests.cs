@@ -126,7 +126,8 @@ public sealed class RequestTests
         var put = stage.Fails<DynamoQuorumException>(
             stage.Client.PutAsync(KeyOf("ann"), Bytes("2"), DynamoContext.None, new(W: 1)));
 
-        Assert.Equal("the key is linearizable, and only 1 of the 2 primaries needed have voted", get.Message);
+        Assert.StartsWith("the key is linearizable, and only 1 of the 2 primaries needed have voted", get.Message);
+        Assert.Matches(@"\(bucket names; missing: n\d, n\d\)$", get.Message);
         Assert.False(put.MayHaveTakenEffect);
         stage.Fails<DynamoQuorumException>(
             stage.Client.ListAsync(Bucket, default, new(R: 1) { AllowStale = true }).ToListAsync().AsTask());
