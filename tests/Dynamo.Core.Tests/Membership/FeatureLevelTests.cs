@@ -30,7 +30,7 @@ public sealed class FeatureLevelTests
     }
 
     [Theory]
-    [InlineData(V0120, 2, false, false, V0110)]
+    [InlineData(V0120, 2, false, false, V0120)]
     [InlineData(V050, 2, false, false, null)]
     [InlineData(V060, 2, false, false, null)]
     [InlineData(V0120, 1, false, false, null)] // The peer has restarted since its vote.
