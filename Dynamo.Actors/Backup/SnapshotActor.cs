@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Background;
+using Dynamo.Actors.Disasters;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Storage;
-using Dynamo.Actors.Transfers;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;

@@ -1,3 +1,4 @@
+using Dynamo.Core.Disasters;
 using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;

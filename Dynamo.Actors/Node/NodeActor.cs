@@ -7,6 +7,7 @@ using Dynamo.Actors.AntiEntropy;
 using Dynamo.Actors.Background;
 using Dynamo.Actors.Backup;
 using Dynamo.Actors.Coordinator;
+using Dynamo.Actors.Disasters;
 using Dynamo.Actors.Feeds;
 using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Hints;
@@ -164,7 +165,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 foreach (var child in _isDraining ? Context.GetChildren() : []) Brief(child);
                 break;
             case DeadLetter letter: Redeliver(letter); break;
-            case NodeFailed failed: Fail(failed.Words, null); break;
+            case StoreNotRenewed failed: Fail(failed.Reason, null); break;
             case NodeGone gone: CoordinatedShutdown.Get(Context.System).Run(gone); break;
             case StatusRequest: Sender.Tell(Status()); break;
             case TopRequest:

@@ -1,6 +1,6 @@
 using Dynamo.Actors.Coordinator;
+using Dynamo.Actors.Disasters;
 using Dynamo.Actors.Settings;
-using Dynamo.Actors.Transfers;
 using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;

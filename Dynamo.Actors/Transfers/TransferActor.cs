@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.AntiEntropy;
 using Dynamo.Actors.Background;
+using Dynamo.Actors.Disasters;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;

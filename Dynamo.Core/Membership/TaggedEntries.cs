@@ -61,7 +61,7 @@ internal enum EntryTag
     /// <summary>By node, a flag: see <see cref="Losses.OnlyCopies"/>.</summary>
     OnlyCopies = 23,
 
-    /// <summary>By node and store id: see <see cref="Losses.UndecidedStores"/>.</summary>
+    /// <summary>By node and store id: see <see cref="Disasters.UndecidedStores"/>.</summary>
     UndecidedStore = 24,
 
     /// <summary>Without a name: the latest <see cref="Planning.RingRecovery"/>.</summary>

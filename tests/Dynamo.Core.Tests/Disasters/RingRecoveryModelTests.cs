@@ -4,7 +4,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Tests.Membership;
+namespace Dynamo.Core.Tests.Disasters;
 
 /// <summary>The real rules of a ring's recovery, in every interleaving of gossip and rounds on three nodes.</summary>
 public sealed class RingRecoveryModelTests

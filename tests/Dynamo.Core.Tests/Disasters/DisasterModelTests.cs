@@ -6,7 +6,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
 
-namespace Dynamo.Core.Tests.Tombstones;
+namespace Dynamo.Core.Tests.Disasters;
 
 /// <summary>The real rules of the roll calls on three nodes, when more than one store is replaced.</summary>
 public sealed class DisasterModelTests

@@ -2,7 +2,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 
-namespace Dynamo.Core.Losses;
+namespace Dynamo.Core.Disasters;
 
 /// <summary>
 /// Decides for a new store that restarts before it knows whether it is its node's first. Peers then know the node in any

@@ -9,11 +9,11 @@ using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 
-namespace Dynamo.Actors.Transfers;
+namespace Dynamo.Actors.Disasters;
 
 /// <summary>
 /// Keeps the store's record of gaps and losses true: reports it to peers, finds out whether the store is an old copy, and
-/// closes the gaps that need no refill. <see cref="TransferActor"/> runs the refills.
+/// closes the gaps that need no refill. <c>TransferActor</c> runs the refills.
 /// </summary>
 internal sealed class CompletenessActor(DynamoSettings settings, IStorageEngine engine, LossRecord losses, RollbackWatch rollbacks)
     : BackgroundJob("the check of the store's gaps")

@@ -6,7 +6,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 
-namespace Dynamo.Actors.Transfers;
+namespace Dynamo.Actors.Disasters;
 
 /// <summary>
 /// The <see cref="LostPartitions"/> that this node reports: those in its store, and those that gossip has kept for it.

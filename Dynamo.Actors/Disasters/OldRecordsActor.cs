@@ -4,7 +4,6 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
-using Dynamo.Actors.Transfers;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
@@ -13,7 +12,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 
-namespace Dynamo.Actors.Node;
+namespace Dynamo.Actors.Disasters;
 
 /// <summary>
 /// Counts, restores and discards set-aside records for an operator, and tells the cluster whether they include

@@ -1,11 +1,11 @@
-using Dynamo.Core.Gossip;
+using Dynamo.Core.Disasters;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
-namespace Dynamo.Actors.Transfers;
+namespace Dynamo.Actors.Disasters;
 
 /// <summary>
 /// Both sides of <see cref="CommitMemory"/>. It must outlive a restart of its actor, which would otherwise take this

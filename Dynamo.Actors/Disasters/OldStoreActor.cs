@@ -9,10 +9,13 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
 
-namespace Dynamo.Actors.Node;
+namespace Dynamo.Actors.Disasters;
 
 /// <summary>The old store is as good as an empty one, and the node's actors may start again.</summary>
 internal sealed record StoreRenewed;
+
+/// <summary>The old store cannot be set aside, so the node must end.</summary>
+internal sealed record StoreNotRenewed(string Reason);
 
 /// <summary>
 /// Sets all records and hints of an old store aside, once the node's other actors have stopped, and then restores the recent
@@ -60,7 +63,7 @@ internal sealed class OldStoreActor(
         var finding = $"the store of node {settings.Node.Id} is an old copy, which may hold keys that were deleted since";
         if (Left > 0 && engine.Disk is { UsedBytes: > 0 } disk && disk.FreeBytes - engine.Space.ReserveBytes < disk.UsedBytes)
         {
-            Context.Parent.Tell(new NodeFailed($"{finding}, and its disk has no room to refill beside them. Nothing was "
+            Context.Parent.Tell(new StoreNotRenewed($"{finding}, and its disk has no room to refill beside them. Nothing was "
                 + $"deleted: enlarge the disk, or move {settings.Storage.Sqlite.DataDir} away and start the node empty"));
             return;
         }

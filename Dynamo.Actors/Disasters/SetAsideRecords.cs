@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
+using Dynamo.Actors.Storage;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
 using Dynamo.Protocol;
 
-namespace Dynamo.Actors.Storage;
+namespace Dynamo.Actors.Disasters;
 
 /// <summary>Moves records and hints to <see cref="RecordKey.SetAside"/>, and back. Each page is one transaction.</summary>
 internal sealed class SetAsideRecords(IStorageEngine engine, DamagedRecords damaged)

@@ -2,7 +2,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 
-namespace Dynamo.Core.Gossip;
+namespace Dynamo.Core.Disasters;
 
 /// <summary>
 /// The commit numbers that other nodes have reported for their stores. A store that opens with a lower number than a peer

@@ -7,7 +7,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
-namespace Dynamo.Actors.Storage;
+namespace Dynamo.Actors.Disasters;
 
 /// <summary>Counts the set-aside records with a value that no reachable owner's clock covers.</summary>
 internal sealed class SetAsideSurvey(SetAsideRecords records, ClusterView view, DynamoSettings settings, ActorSystem system)

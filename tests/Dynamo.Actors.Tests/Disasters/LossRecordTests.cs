@@ -1,11 +1,11 @@
 using Akka.Event;
-using Dynamo.Actors.Transfers;
+using Dynamo.Actors.Disasters;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Storage.Memory;
 
-namespace Dynamo.Actors.Tests.Transfers;
+namespace Dynamo.Actors.Tests.Disasters;
 
 public sealed class LossRecordTests
 {
