@@ -6,6 +6,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Backup;
+using Dynamo.Core.Disasters;
 using Dynamo.Core.FailureDetection;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
@@ -45,10 +46,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private readonly WarningBoard _warnings;
     private readonly Refusals _refusals;
     private readonly MismatchWatch _mismatches;
-    private readonly NewStore _newStore;
+    private readonly OwnStore _store;
     private readonly Reconciler[] _reconcilers;
     private readonly RollCaller _rollCalls;
-    private readonly RecoveryWatch _recovery;
     private readonly StoreFence _fence = StoreFence.Of(Context.System);
     private readonly Clocks _clocks;
     private readonly AccessControl _access = AccessControl.Of(Context.System);
@@ -59,7 +59,6 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private ulong _hash;
     private Opinions _published = Opinions.None;
     private bool _isDraining;
-    private bool _isStoreOld;
 
     public Gossiper(
         DynamoSettings settings, Member self, IStorageEngine engine, Random random, PeerTraffic traffic, ImmutableArray<IActorRef> listeners)
@@ -68,7 +67,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _saver = new StateSaver(engine, Self, _log);
         _random = random;
         _listeners = listeners;
-        var saved = NewStore.ForgetLonelyLife(SavedState.Load(engine, settings), engine);
+        _warnings = new WarningBoard(all => Context.Parent.Tell(new NodeWarnings(all)));
+        _store = new OwnStore(this, self.Id, settings, engine, _warnings, Context);
+        var saved = _store.Lifecycle.Saved;
         var past = saved.Members.GetValueOrDefault(self.Id);
         _self = past is null ? self : self.After(past);
         _levels = new LevelVotes(settings.Cluster.HoldsFeatureLevel, isNew: past is null)
@@ -87,7 +88,6 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             LevelOf = _levels.OfFounding,
         };
         (_agreed, _seal) = (AgreedSettings.Of(settings, Context.System.Settings.Config), new ClusterSeal(settings.Cluster.Secret));
-        _warnings = new WarningBoard(all => Context.Parent.Tell(new NodeWarnings(all)));
         _refusals = new Refusals(settings.Cluster.Name, _log, _warnings);
         _life = new OwnLifecycle(this, past is { IsGone: false }, (long)gossip.ProbeTimeout.TotalMilliseconds * ProbesToAnswer, random, Context);
         _names = new NameChecks(this, _life, _refusals, Context);
@@ -96,11 +96,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             this, settings.Cluster.Founders, _life, _warnings, peer => GossiperAt(peer).Tell(Syn()), Context);
         _admission = new PeerAdmission(
             this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals, _mismatches);
-        _reconcilers = Reconcilers.Of(settings, engine, saved, Context.System.Scheduler);
-        _newStore = new NewStore(self.Id, engine, saved);
-        _rollCalls = new RollCaller(this, settings, engine, Context, saved);
-        _recovery = new RecoveryWatch(this, _warnings, _rollCalls.IsFreshCopy, _newStore);
-        _view = _view with { State = _rollCalls.Start(_view.State) };
+        _reconcilers = Reconcilers.Of(settings, engine);
+        _rollCalls = new RollCaller(this, settings, engine, Context, _store);
+        _view = _view with { State = _store.On(new StoreEvent.Opened()) };
         _clocks = new Clocks(self.Id, settings.Clock, Context.System.Scheduler, Context.Parent, _log);
         _names.Start(past);
     }
@@ -122,6 +120,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private ulong GossipHash => _hash ^ _view.State.Entries.Hash;
 
     private static long WallMs => Context.System.Scheduler.Now.ToUnixTimeMilliseconds();
+
+    private bool IsStoreOld => _store.Lifecycle.IsOld;
 
     // A node that may be a duplicate must not spread its entry.
     private bool IsSilent => _life.State.Phase is Phase.CheckingName or Phase.Ended;
@@ -155,7 +155,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     protected override void OnReceive(object message)
     {
-        if (_isStoreOld) return;
+        if (IsStoreOld) return;
         var wasServing = _life.IsServing;
         _detection.Begin();
         _life.DetectPause(_log);
@@ -216,7 +216,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case Pong pong: _reach.Answered(pong.From.Node, pong.Number); break;
             case GossipSyn syn: OnSyn(syn); break;
             case GossipAck ack:
-                _recovery.Agrees(ack.From.Node);
+                _store.Agrees(ack.From.Node);
                 OnAnswer(ack.From, ack.Suspicions, ack.Clock);
                 break;
             case GossipMarks marks: OnMarks(marks); break;
@@ -261,13 +261,13 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     {
         // An actor that restarted since the last change has lost its view.
         Publish();
-        Change(_newStore.Settle(_view.State));
+        Change(_store.On(new StoreEvent.Adopting()));
         _saver.RoundBegan(_view);
         _life.On(new LifeEvent.RoundBegan());
         _mismatches.RoundBegan();
         if (_life.IsServing) Change(_levels.Count(_view));
         if (_life.IsServing) _rollCalls.Step();
-        if (_life.IsServing) _recovery.Step(WallMs);
+        if (_life.IsServing) _store.Step();
         if (_rollCalls.Warning is { } stalled) _warnings.Raise("reaping", stalled, long.MaxValue);
         else _warnings.Clear("reaping");
         _founding.RoundBegan();
@@ -278,7 +278,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         foreach (var seed in _rounds.TakeSilentSeeds(_view.State, _detection.NowMs)) _detection.Reconnect(seed);
         var syn = Syn();
         foreach (var peer in _rounds.Next(_detection.Peers, _detection.Opinions.IsUnreachable, _view.State, _self.Address, _detection.NowMs)) GossiperAt(peer).Tell(syn);
-        foreach (var member in _recovery.Awaited.Concat(_levels.Unheard(_view.State))) GossiperAt(member.Address).Tell(syn);
+        foreach (var member in _store.Awaited.Concat(_levels.Unheard(_view.State))) GossiperAt(member.Address).Tell(syn);
     }
 
     // Replacing a provisional ring ends the founding, so the level is chosen first.
@@ -307,7 +307,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             return;
         }
         var marks = _exchange.Answer(syn.Hash, _view.Gossiped, GossipHash);
-        if (marks is null) _recovery.Agrees(syn.From.Node);
+        if (marks is null) _store.Agrees(syn.From.Node);
         var clock = _clocks.Answer(syn);
         Sender.Tell(marks is null ? new GossipAck(Origin, ToTell(), clock) : new GossipMarks(Origin, marks, ToTell(), clock));
     }
@@ -333,10 +333,11 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             Meet(delta.From.Node, marks);
             SendDelta(marks, null);
         }
-        if (delta.Difference.Members.GetValueOrDefault(_self.Id)?.Incarnation > _self.Incarnation) _newStore.MetFormerLife();
-        if (_recovery.Merge(delta.From.Node, _names.WithoutNamesake(delta.Difference)) is not { } merged) return;
-        Change(_rollCalls.Meet(merged));
-        if (_life.IsServing && !_isStoreOld && !delta.Difference.Entries.IsEmpty) _rollCalls.Step();
+        if (delta.Difference.Members.GetValueOrDefault(_self.Id)?.Incarnation > _self.Incarnation)
+            _store.On(new StoreEvent.FormerLifeMet());
+        if (_store.Merge(delta.From.Node, _names.WithoutNamesake(delta.Difference)) is not { } merged) return;
+        Change(merged);
+        if (_life.IsServing && !IsStoreOld && !delta.Difference.Entries.IsEmpty) _rollCalls.Step();
     }
 
     private void OnAnswerSynced(AnswerSynced synced)
@@ -351,10 +352,10 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void Meet(NodeId peer, StateMarks marks)
     {
-        _recovery.Differs(peer);
+        _store.Differs(peer);
         Change(_levels.Met(marks, _view.State));
         if (!_exchange.MeetsFormerLife(marks, _self.Id)) return;
-        _newStore.MetFormerLife();
+        _store.On(new StoreEvent.FormerLifeMet());
         Refute(_self.Incarnation);
     }
 
@@ -366,7 +367,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         if (state.Level > _view.Level && !_view.Ring.IsNone) _log.Info("the feature level is now {0}", state.Level.Release());
         // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
         if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
-        state = _newStore.Settle(state);
+        state = _store.On(new StoreEvent.Adopting(), state);
         if (!_isDraining) state = StopNotices.Withdraw(state, _self.Id);
         foreach (var reconcile in _reconcilers) state = reconcile(_view, state);
         foreach (var (bucket, _) in _view.State.OpenMoves.Where(open => state.OpenMoveOf(open.Key) is null))
@@ -389,13 +390,10 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void Change(ClusterState state)
     {
-        if (_isStoreOld || state.Equals(_view.State)) return;
-        if (_rollCalls.IsStoreOld(state))
-        {
-            _isStoreOld = true;
-            Context.Parent.Tell(_rollCalls.Verdict(state));
-        }
-        else if (_view.State.Equals(state with { Entries = _view.State.Entries }) && _access.Has(state.Entries)
+        if (IsStoreOld || state.Equals(_view.State)) return;
+        _store.On(new StoreEvent.Proposed(_view.State), state);
+        if (IsStoreOld) return;
+        if (_view.State.Equals(state with { Entries = _view.State.Entries }) && _access.Has(state.Entries)
             && StopNotices.AreEqual(_view.State, state))
         {
             // Each answer to a roll call gets here. The next round publishes the entries.
@@ -480,7 +478,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void Publish()
     {
-        if (!_life.IsServing || _isStoreOld) return;
+        if (!_life.IsServing || IsStoreOld) return;
         _clocks.Use(_view);
         Tell(_view);
     }

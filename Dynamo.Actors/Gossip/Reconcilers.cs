@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
@@ -16,16 +15,13 @@ internal delegate ClusterState Reconciler(ClusterView former, ClusterState state
 
 internal static class Reconcilers
 {
-    /// <param name="saved">The state with which the node has started.</param>
     /// <returns>In the order in which they must run.</returns>
-    public static Reconciler[] Of(DynamoSettings settings, IStorageEngine engine, ClusterState saved, ITimeProvider time)
+    public static Reconciler[] Of(DynamoSettings settings, IStorageEngine engine)
     {
         var (site, defaults) = (settings.Cluster.Name, settings.Bucket);
-        var isUnmarkedCopy = engine.IsCopy && saved.Links.PeersOf(site).Any();
         return
         [
             (former, state) => state.Level > former.Level && !former.Ring.IsNone ? ItemSupport.DoubtPeers(state, site) : state,
-            MarkCopyOnce,
             (former, state) => CleanStops.CloseEnded(state, former.Self),
             (_, state) => EntryScopes.Reconcile(state, site),
             (_, state) => Linking.Conform(state, site, defaults),
@@ -39,12 +35,5 @@ internal static class Reconcilers
             (former, state) => engine.IsVolatile ? state : PossibleLoss.RecordRemovals(former.State, state, defaults),
             (former, state) => Lineage.Track(former.State, state),
         ];
-
-        ClusterState MarkCopyOnce(ClusterView former, ClusterState state)
-        {
-            if (!isUnmarkedCopy || state.Level < FeatureLevel.V070) return state;
-            isUnmarkedCopy = false;
-            return Copies.Mark(state, former.Self, time.Now.ToUnixTimeMilliseconds());
-        }
     }
 }

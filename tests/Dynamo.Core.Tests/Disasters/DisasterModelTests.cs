@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Dynamo.Core.Losses;
+using Dynamo.Core.Disasters;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
@@ -14,10 +14,7 @@ public sealed class DisasterModelTests
     private const long Founding = 1000;
     private static readonly NodeId[] Nodes = [new("a"), new("b"), new("c")];
 
-    private static readonly ClusterState Founded = Nodes.Aggregate(
-        ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V090, Founding))
-            .With(RingVersion.Founding(HashRing.Founding(Nodes, 2, replicas: 3))),
-        (state, node) => state.With(new Member(node, new(node.Name, 1), 1, MemberStatus.Up, "", 1)));
+    private static readonly ClusterState Founded = ModelNode.Founded(FeatureLevel.V090, Founding, Nodes);
 
     /// <summary>Every interleaving of gossip, calls, answers and refills, after a and b have lost their volumes.</summary>
     [Theory]
@@ -28,17 +25,20 @@ public sealed class DisasterModelTests
         bool flags, bool records, bool becomesOld)
     {
         // The worst start: a's volume has answered a call that b's has not heard of.
-        var volume = new RollCalls(After(Founded, calls: 1)).Stamp;
-        var known = Answer(Begin(After(Founded, calls: 1)), Nodes[0]);
-        ImmutableArray<Store> start = [new(known, IsRefilling: true), new(known, IsRefilling: true), new(known, false)];
-        var (seen, open) = (new HashSet<string>(), new Stack<ImmutableArray<Store>>([start]));
-        while (open.TryPeek(out var world) && !world.Any(store => new RollCalls(store.State).IsOld(volume)))
-        {
-            foreach (var next in Steps(open.Pop(), flags, records).Where(next => seen.Add(string.Concat(next))))
-                open.Push(next);
-        }
+        var volume = ModelNode.Boot(Nodes[1], After(Founded, calls: 1), ModelNode.Intact);
+        var known = After(Founded, calls: 1);
+        known = ModelNode.Answer(known.With(new RollCalls(known).Begin()), Nodes[0]);
+        var intact = ModelNode.Boot(Nodes[2], Boot(known, known), ModelNode.Intact);
+        ImmutableArray<ModelNode> start = [Replaced(Nodes[0]), Replaced(Nodes[1]), intact];
 
-        Assert.Equal(becomesOld, open.Count > 0);
+        var worlds = ModelNode.Search(start, world => Steps(world, records));
+
+        Assert.Equal(becomesOld, worlds.Any(world => world.Any(node => volume.Receive(node.Id, node.State).Store.IsOld)));
+
+        // The gap of a crash raises no flag.
+        ModelNode Replaced(NodeId id) => flags
+            ? ModelNode.Boot(id, ClusterState.Empty, ModelNode.Blank).MeetFormerLife().Receive(intact.Id, intact.State)
+            : ModelNode.Boot(id, intact.State, ModelNode.Intact with { Gaps = StoreGaps.None.Open(default, default) });
     }
 
     [Theory]
@@ -48,8 +48,8 @@ public sealed class DisasterModelTests
     {
         foreach (var (copy, original, since) in Forks())
         {
-            var forgotten = RollCalls.Forget(copy);
-            var recovered = After(forgotten.With(new RollCalls(forgotten).BeginRecovery(Founding, nowMs)), since);
+            var marked = ModelNode.Boot(Nodes[0], copy, ModelNode.MarkedCopy).Receive(Nodes[1], Founded);
+            var recovered = After(marked.State.With(marked.Store.FirstRollCall(marked.State, nowMs)!), since);
             var (running, returned) = (new RollCalls(recovered).Stamp, new RollCalls(original).Stamp);
             var met = new RollCalls(recovered.Merge(original));
 
@@ -65,11 +65,15 @@ public sealed class DisasterModelTests
     [Fact]
     public void A_disk_of_an_unmarked_fork_condemns_the_running_stores_unless_it_is_marked()
     {
-        Assert.Contains(Forks(), fork => Condemns(fork.Original, After(fork.Copy, fork.Since)));
-        Assert.DoesNotContain(Forks(), fork => Condemns(RollCalls.Forget(fork.Original), After(fork.Copy, fork.Since)));
+        Assert.Contains(Forks(), fork => Condemns(fork, ModelNode.Intact));
+        Assert.DoesNotContain(Forks(), fork => Condemns(fork, ModelNode.MarkedCopy));
 
-        static bool Condemns(ClusterState disk, ClusterState running) =>
-            new RollCalls(running.Merge(disk)).IsOld(new RollCalls(running).Stamp);
+        static bool Condemns((ClusterState Copy, ClusterState Original, int Since) fork, StoreFacts disk)
+        {
+            var returned = ModelNode.Boot(Nodes[0], fork.Original, disk);
+            var running = ModelNode.Boot(Nodes[1], After(fork.Copy, fork.Since), ModelNode.Intact);
+            return running.Receive(returned.Id, returned.State).Store.IsOld;
+        }
     }
 
     [Theory]
@@ -89,7 +93,7 @@ public sealed class DisasterModelTests
     }
 
     private static ClusterState Boot(ClusterState state, ClusterState saved) => Nodes.Aggregate(state, (all, node) =>
-        new StoreHistory(node, saved).Update(all, StoreGaps.OfNewStore.Close(KeyRange.All.First, KeyRange.All.Last)));
+        ModelNode.Boot(node, saved, saved.Members.IsEmpty ? ModelNode.Blank : ModelNode.Intact).Change(all).Report().State);
 
     private static IEnumerable<(ClusterState Copy, ClusterState Original, int Since)> Forks() =>
         from before in Enumerable.Range(0, 5)
@@ -97,34 +101,23 @@ public sealed class DisasterModelTests
         from since in Enumerable.Range(0, 9)
         select (After(Founded, before), After(Founded, before + lost), since);
 
-    private static IEnumerable<ImmutableArray<Store>> Steps(ImmutableArray<Store> world, bool flags, bool records)
+    private static IEnumerable<ImmutableArray<ModelNode>> Steps(ImmutableArray<ModelNode> world, bool records)
     {
-        foreach (var (i, store) in world.Index())
+        foreach (var (i, node) in world.Index())
         {
-            var state = store.State.With(
-                store.State.Entries.WithFlag(EntryTag.StoreReplaced, Nodes[i].Name, flags && store.IsRefilling));
-            if (store.IsRefilling)
-                yield return world.SetItem(
-                    i, new(records && world[1 - i].IsRefilling ? PossibleLoss.Record(state, "fill") : state, false));
-            foreach (var peer in world) yield return With(store.State.With(peer.State.Entries));
-            yield return With(state);
-            if (new RollCalls(state).MayAnswer(Nodes[i], isFull: false)) yield return With(Answer(state, Nodes[i]));
-            if (new RollCalls(state).MayBegin) yield return With(Begin(state));
-
-            ImmutableArray<Store> With(ClusterState next) => world.SetItem(i, store with { State = next });
+            var reported = node.Report();
+            if (!node.Facts.Gaps.IsEmpty)
+            {
+                var seesLoss = records && !world[1 - i].Facts.Gaps.IsEmpty;
+                var filled = seesLoss ? reported.Change(PossibleLoss.Record(reported.State, "fill")) : reported;
+                yield return world.SetItem(i, filled.Refill());
+            }
+            foreach (var peer in world.RemoveAt(i)) yield return world.SetItem(i, node.Change(node.State.With(peer.State.Entries)));
+            yield return world.SetItem(i, reported);
+            yield return world.SetItem(i, reported.AnswerCall());
+            yield return world.SetItem(i, reported.BeginCall());
         }
     }
 
-    private static ClusterState Begin(ClusterState state) => state.With(new RollCalls(state).Begin());
-
-    private static ClusterState Answer(ClusterState state, NodeId node) =>
-        state.With(new RollCalls(state).Answer(node, new RollCalls(state).Stamp));
-
-    private static ClusterState After(ClusterState state, int calls) =>
-        calls == 0 ? state : After(Nodes.Aggregate(Begin(state), Answer), calls - 1);
-
-    private sealed record Store(ClusterState State, bool IsRefilling)
-    {
-        public override string ToString() => $"{State.Entries.Hash}{IsRefilling}";
-    }
+    private static ClusterState After(ClusterState state, int calls) => ModelNode.After(state, calls);
 }

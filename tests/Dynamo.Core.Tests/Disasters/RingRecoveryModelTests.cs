@@ -9,31 +9,31 @@ namespace Dynamo.Core.Tests.Disasters;
 /// <summary>The real rules of a ring's recovery, in every interleaving of gossip and rounds on three nodes.</summary>
 public sealed class RingRecoveryModelTests
 {
-    private const long NowMs = 1_000_000;
+    private const long NowMs = ModelNode.NowMs;
     private static readonly NodeId A = new("a"), B = new("b"), C = new("c"), D = new("d");
     private static readonly NodeId[] Nodes = [A, B, C];
     private static readonly ClusterState Snapshot = Founded(Nodes);
 
-    public enum Disk { Copy, Empty, Running }
+    /// <summary>A first store and a refilled one both run in the process that found them empty.</summary>
+    public enum Disk { Copy, Empty, Running, First, Refilled }
 
     [Theory]
     [InlineData(Disk.Copy, Disk.Copy, Disk.Copy, true)]
     [InlineData(Disk.Empty, Disk.Copy, Disk.Empty, true)]
     [InlineData(Disk.Empty, Disk.Empty, Disk.Empty, false)]
     [InlineData(Disk.Copy, Disk.Running, Disk.Running, false)]
+    [InlineData(Disk.Copy, Disk.First, Disk.Refilled, false)]
     [InlineData(Disk.Copy, Disk.Copy, Disk.Running, false)]
     [InlineData(Disk.Copy, Disk.Empty, Disk.Running, false)]
     public void The_epoch_rises_only_if_every_member_is_a_copy_or_empty(Disk a, Disk b, Disk c, bool rises)
     {
-        ImmutableArray<Node> start = [new(A, a, Snapshot), new(B, b, Snapshot), new(C, c, Snapshot)];
-        var (seen, open) = (new HashSet<string>(), new Stack<ImmutableArray<Node>>([start]));
         var ends = new HashSet<bool>();
-        while (open.TryPop(out var world))
+        foreach (var world in ModelNode.Search([Boot(A, a), Boot(B, b), Boot(C, c)], Steps))
         {
-            var changed = Steps(world).Where(next => string.Concat(next) != string.Concat(world)).ToArray();
-            if (changed is []) ends.UnionWith(world.Select(node => node.State.Ring.Epoch >= NowMs));
             Assert.True(rises || world.All(node => node.State.Ring.Epoch == 1));
-            foreach (var next in changed.Where(next => seen.Add(string.Concat(next)))) open.Push(next);
+            var key = ModelNode.KeyOf(world);
+            if (Steps(world).All(next => key.Equals(ModelNode.KeyOf(next))))
+                ends.UnionWith(world.Select(node => node.State.Ring.Epoch >= NowMs));
         }
 
         Assert.Equal([rises], ends);
@@ -86,21 +86,27 @@ public sealed class RingRecoveryModelTests
         Assert.Equal(first.Ring.Epoch + 1, Recovered(first, nowMs: 5).Ring.Epoch);
     }
 
-    private static IEnumerable<ImmutableArray<Node>> Steps(ImmutableArray<Node> world)
+    private static ModelNode Boot(NodeId id, Disk disk)
+    {
+        var blank = ModelNode.Boot(id, ClusterState.Empty, ModelNode.Blank, rounds: 1);
+        var node = disk switch
+        {
+            Disk.Copy => ModelNode.Boot(id, Snapshot, ModelNode.MarkedCopy, rounds: 1),
+            Disk.Running => ModelNode.Boot(id, Snapshot, ModelNode.Intact, rounds: 1),
+            Disk.First => blank.Change(Snapshot),
+            Disk.Empty => blank.MeetFormerLife().Change(Snapshot),
+            _ => blank.MeetFormerLife().Change(Snapshot).Round().Refill().Round(),
+        };
+        // Only the first member's meetings decide anything, so the others begin with theirs behind them.
+        return id == A ? node : Nodes.Except([id]).Aggregate(node, (met, peer) => met.Receive(peer, Snapshot));
+    }
+
+    private static IEnumerable<ImmutableArray<ModelNode>> Steps(ImmutableArray<ModelNode> world)
     {
         foreach (var (i, node) in world.Index())
         {
-            var enrols = !node.HasEnrolled
-                && (node.Disk == Disk.Copy || (node.Disk == Disk.Empty && RingRecovery.IsPending(node.State)));
-            var state = enrols ? RingRecovery.Enrol(node.State, [node.Id], NowMs) : node.State;
-            state = RingRecovery.Advance(state, node.Id, node.Met.Contains);
-            yield return world.SetItem(i, node with { State = state, HasEnrolled = node.HasEnrolled || enrols });
-            foreach (var peer in world.Remove(node))
-            {
-                // Only the first member's meetings decide anything.
-                var met = node.Id == A ? node.Met.Add(peer.Id) : node.Met;
-                yield return world.SetItem(i, node with { State = Merge(node.State, node.Id, peer.Id, peer.State), Met = met });
-            }
+            yield return world.SetItem(i, node.Round());
+            foreach (var peer in world.RemoveAt(i)) yield return world.SetItem(i, node.Receive(peer.Id, peer.State));
         }
     }
 
@@ -121,17 +127,7 @@ public sealed class RingRecoveryModelTests
         return state.With(ring).With(MemberOf(node) with { Status = MemberStatus.Left });
     }
 
-    private static ClusterState Founded(params NodeId[] founders) => founders.Aggregate(
-        ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V0100, 1))
-            .With(RingVersion.Founding(HashRing.Founding(founders, 2, replicas: 3))),
-        (state, node) => state.With(MemberOf(node)));
+    private static ClusterState Founded(params NodeId[] founders) => ModelNode.Founded(FeatureLevel.V0100, 1, founders);
 
-    private static Member MemberOf(NodeId node) => new(node, new(node.Name, 1), 1, MemberStatus.Joining, "", 1);
-
-    private sealed record Node(NodeId Id, Disk Disk, ClusterState State, bool HasEnrolled = false)
-    {
-        public ImmutableSortedSet<NodeId> Met { get; init; } = [];
-
-        public override string ToString() => $"{State.Entries.Hash} {State.Ring.Epoch} {HasEnrolled} {string.Concat(Met)};";
-    }
+    private static Member MemberOf(NodeId node) => ModelNode.MemberOf(node);
 }

@@ -1,0 +1,106 @@
+using Akka.Actor;
+using Dynamo.Actors.Settings;
+using Dynamo.Core.Disasters;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Tombstones;
+
+namespace Dynamo.Actors.Gossip;
+
+/// <summary>The store has missed roll calls. The gossiper has neither adopted nor saved the state that shows this.</summary>
+internal sealed record StoreIsOld(ClusterState State);
+
+/// <summary>Feeds this node's <see cref="StoreLifecycle"/> and <see cref="RecoveryRounds"/>, and executes the effects.</summary>
+internal sealed class OwnStore
+{
+    private const string AnswersName = "roll-calls";
+    private const long WarningMs = 60_000;
+    private readonly IGossipNode _node;
+    private readonly IStorageEngine _engine;
+    private readonly WarningBoard _warnings;
+    private readonly IActorRef _parent;
+    private readonly ITimeProvider _time;
+    private RecoveryRounds _recovery;
+    private Task? _rollbackWrite;
+
+    public OwnStore(
+        IGossipNode node, NodeId self, DynamoSettings settings, IStorageEngine engine, WarningBoard warnings, IActorContext gossiper)
+    {
+        (_node, _engine, _warnings) = (node, engine, warnings);
+        (_parent, _time) = (gossiper.Parent, gossiper.System.Scheduler);
+        var saved = SavedState.Load(engine, settings);
+        var answers = engine.IsCopy ? null : SavedState.Load(engine, settings, AnswersName, AnswerLog.Read);
+        Lifecycle = StoreLifecycle.Open(self, settings.Cluster.Name, saved, answers ?? AnswerLog.Empty, Facts);
+        _recovery = new RecoveryRounds(self);
+    }
+
+    public StoreLifecycle Lifecycle { get; private set; }
+
+    /// <inheritdoc cref="RecoveryRounds.Awaited"/>
+    public IEnumerable<Member> Awaited => _recovery.Awaited(_node.State, _node.IsUnreachable);
+
+    private StoreFacts Facts => new(_engine.Store, _engine.Gaps, _engine.IsVolatile, _engine.IsCopy, _engine.SetAside > 0);
+
+    private long WallMs => _time.Now.ToUnixTimeMilliseconds();
+
+    /// <param name="state">Null: the node's own.</param>
+    /// <returns>The state with which the node goes on.</returns>
+    public ClusterState On(StoreEvent e, ClusterState? state = null)
+    {
+        var facts = Facts;
+        (Lifecycle, var next, var effect) = Lifecycle.Next(e, state ?? _node.State, facts, WallMs);
+        var all = KeyRange.All;
+        switch (effect)
+        {
+            case StoreEffect.SaveAnswers: _ = SaveAsync(Lifecycle.Answers); break;
+            case StoreEffect.OpenGap: _ = _engine.OpenGapAsync(all.First, all.Last); break;
+            case StoreEffect.CloseGap: _ = _engine.CloseGapAsync(all.First, all.Last, facts.Gaps.Generation); break;
+            case StoreEffect.MarkRolledBack: _rollbackWrite = _engine.MarkAsOldCopyAsync(); break;
+            case StoreEffect.SetAside: _parent.Tell(new StoreIsOld(next)); break;
+        }
+        return next;
+    }
+
+    public Task SaveAsync(AnswerLog answers) => _engine.SetMetaAsync(AnswersName, answers.ToBytes());
+
+    /// <summary>Tells the cluster what the store is. Call before the node begins or answers a roll call.</summary>
+    /// <returns>False: the node must do neither yet.</returns>
+    public bool TryReport()
+    {
+        if (_rollbackWrite is { IsCompleted: true } ended)
+        {
+            _rollbackWrite = null;
+            On(new StoreEvent.RollbackWriteEnded(ended.IsCompletedSuccessfully));
+        }
+        if (!Lifecycle.TakesRollCalls(_engine.Gaps)) return false;
+        _node.Change(On(new StoreEvent.RollCallDue()));
+        return true;
+    }
+
+    /// <inheritdoc cref="RecoveryRounds.Agrees"/>
+    public void Agrees(NodeId peer) => _recovery = _recovery.Agrees(peer);
+
+    /// <inheritdoc cref="RecoveryRounds.Differs"/>
+    public void Differs(NodeId peer) => _recovery = _recovery.Differs(peer);
+
+    /// <inheritdoc cref="RecoveryRounds.Step"/>
+    public void Step()
+    {
+        On(new StoreEvent.RoundBegan());
+        (_recovery, var state) = _recovery.Step(_node.State, Lifecycle, _engine.Gaps, WallMs);
+        _node.Change(state);
+        if (_recovery.IsOverdue) _warnings.Raise("pending recovery", RingRecovery.PendingWarning, long.MaxValue);
+        else _warnings.Clear("pending recovery");
+    }
+
+    /// <returns>The state to adopt; null: the peer's difference is refused.</returns>
+    public ClusterState? Merge(NodeId peer, ClusterState difference)
+    {
+        (_recovery, var merged) = _recovery.Merge(_node.State, peer, difference, _node.IsUnreachable);
+        if (merged is not null) return On(new StoreEvent.Merged(_node.State), merged);
+        _warnings.Raise("recovery", RecoveryRounds.Refusal(peer), _node.NowMs + WarningMs);
+        return null;
+    }
+}

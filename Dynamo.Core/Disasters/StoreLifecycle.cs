@@ -1,0 +1,226 @@
+using Dynamo.Core.Links;
+using Dynamo.Core.Losses;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Tombstones;
+
+namespace Dynamo.Core.Disasters;
+
+/// <summary>
+/// Decides whether a node's store is its first, a replacement, a copy, rolled back or old (docs/decisions/refills.md and
+/// disasters.md). A store can be several of these at once, so each has its own field.
+/// </summary>
+/// <param name="Saved">The cluster's state with which the store was opened.</param>
+/// <param name="Answers">The store's latest answers to roll calls.</param>
+internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog Answers)
+{
+    /// <summary>The store has missed roll calls. The node adopts no state any more.</summary>
+    public bool IsOld { get; private init; }
+
+    /// <summary>The store is a marked copy that has answered no roll call since.</summary>
+    public bool IsFreshCopy => IsDurable && Answers is { IsTrusted: true, Last: null };
+
+    /// <summary>The store was a fresh copy when it was opened.</summary>
+    public bool WasFreshCopy { get; private init; }
+
+    /// <summary>The rounds for which a refilled store still counts as empty, because copies may be slow to gossip.</summary>
+    public int EmptyRounds { get; init; } = RecoveryRounds.DefaultSettleRounds;
+
+    private bool IsDurable { get; init; }
+
+    private bool WasUndecided { get; init; }
+
+    // A store that was undecided has learned that another store has run in the node's name.
+    private bool HasPredecessor { get; init; }
+
+    private int EmptyRoundsLeft { get; init; }
+
+    private bool HasMerged { get; init; }
+
+    private bool IsWritingRollback { get; init; }
+
+    // The store is a copy in a linked site, and has yet to say so in the site's state.
+    private bool OwesCopyMark { get; init; }
+
+    // The store has yet to decide whether it gossips that it is the node's first.
+    private bool OwesClaim { get; init; }
+
+    // The value of the node's gossiped flag StoreReplaced.
+    private bool IsFlaggedReplaced { get; init; }
+
+    // The generation of the gaps for which that flag was last raised.
+    private long FlaggedGeneration { get; init; }
+
+    /// <param name="site">The cluster's name.</param>
+    /// <param name="answers">As saved. Those of a marked copy are ignored.</param>
+    public static StoreLifecycle Open(NodeId self, string site, ClusterState saved, AnswerLog answers, StoreFacts facts)
+    {
+        // An undecided store that has met no peer starts as on its first day, so that founders which are restarted before
+        // they meet report no loss.
+        if (facts.Gaps.IsUndecided && saved.Members.Count == 1 && !Completeness.KnowsMajority(saved))
+            saved = saved with { Members = saved.Members.Clear() };
+        if (facts.IsCopy) answers = AnswerLog.Empty with { Founding = new RollCalls(saved).Stamp.Founding, IsTrusted = true };
+        var store = new StoreLifecycle(self, saved, answers)
+        {
+            IsDurable = !facts.IsVolatile,
+            WasUndecided = facts.Gaps.IsUndecided,
+            OwesCopyMark = facts.IsCopy && saved.Links.PeersOf(site).Any(),
+            OwesClaim = !ClaimsOf(saved).Contains(self.Name),
+            IsFlaggedReplaced = PossibleLoss.IsReplaced(saved, self),
+        };
+        return store with { WasFreshCopy = store.IsFreshCopy };
+    }
+
+    public StoreStep Next(StoreEvent e, ClusterState state, StoreFacts facts, long wallMs) => e switch
+    {
+        // The engine has deleted the operator's file, and the node may restart before it meets its peers.
+        StoreEvent.Opened => new(
+            this, IsFreshCopy ? RollCalls.Forget(state) : state, facts.IsCopy ? StoreEffect.SaveAnswers : StoreEffect.None),
+        StoreEvent.FormerLifeMet => new(this with { HasPredecessor = true }, state),
+        StoreEvent.Merged merged => Compare(merged.Own, state, facts, wallMs),
+        StoreEvent.Proposed proposed => Judge(proposed.Own, state),
+        StoreEvent.Adopting => AnnounceCopy(Decide(state, facts), wallMs),
+        StoreEvent.RollCallDue => Report(state, facts),
+        StoreEvent.Answered answered => new(this with { Answers = answered.Answers }, state),
+        StoreEvent.RoundBegan => new(CountRound(state, facts.Gaps), state),
+        StoreEvent.RollbackWriteEnded { HasSucceeded: true } => new(this with { IsWritingRollback = false }, state),
+        StoreEvent.RollbackWriteEnded => new(this, state, StoreEffect.MarkRolledBack),
+        _ => throw new ArgumentOutOfRangeException(nameof(e)),
+    };
+
+    /// <summary>Whether the store holds no history of its own, and so may take part in a recovery from copies.</summary>
+    public bool IsEmpty(StoreGaps gaps) => gaps.IsUndecided || EmptyRoundsLeft > 0;
+
+    /// <summary>Whether the node may begin and answer roll calls. A replaced store must first know that it is one.</summary>
+    public bool TakesRollCalls(StoreGaps gaps) => !gaps.IsUndecided && !IsWritingRollback;
+
+    /// <summary>Whether the store is a copy that no running cluster has told its roll calls.</summary>
+    public bool LacksRollCalls(ClusterState state) =>
+        IsFreshCopy && state.Level >= FeatureLevel.V090 && new RollCalls(state).Stamp.Call == 0;
+
+    /// <summary>The first roll call of a recovery, for a store that <see cref="LacksRollCalls"/>.</summary>
+    /// <returns>Null: the node has yet to meet a peer, whose cluster may still be running.</returns>
+    public TaggedEntries? FirstRollCall(ClusterState state, long wallMs) =>
+        HasMerged || state.Present.Count() == 1 ? new RollCalls(state).BeginRecovery(Answers.Founding, wallMs) : null;
+
+    // ---- first store or replacement
+
+    private StoreStep Decide(ClusterState state, StoreFacts facts)
+    {
+        var gaps = facts.Gaps;
+        if (!WasUndecided || !gaps.IsNewStore) return new(this, state);
+        var wasRestarted = gaps.IsUndecided && Saved.Members.ContainsKey(Self);
+        if (HasPredecessor || (wasRestarted && UndecidedStores.MayHavePredecessor(Saved, state, Self, facts.Id)))
+            return new(this with { HasPredecessor = true }, state, StoreEffect.OpenGap);
+        if (!gaps.IsUndecided) return new(this, state);
+        if (Completeness.KnowsMajority(state)) return new(this, state, StoreEffect.CloseGap);
+        return new(this, IsDurable ? UndecidedStores.Announce(state, Self, facts.Id) : state);
+    }
+
+    private StoreLifecycle CountRound(ClusterState state, StoreGaps gaps)
+    {
+        var isEmpty = state.Level >= FeatureLevel.V0100 && AwaitsRefill(state, gaps);
+        return this with { EmptyRoundsLeft = isEmpty ? EmptyRounds : Math.Max(0, EmptyRoundsLeft - 1) };
+    }
+
+    // The store was empty at the start, replaces a lost one, and has not been refilled.
+    private bool AwaitsRefill(ClusterState state, StoreGaps gaps)
+    {
+        if (!WasUndecided) return false;
+        if (!gaps.IsNewStore) return gaps is { IsReplaced: true, IsEmpty: false };
+        return HasPredecessor || ClaimsOf(state).Count(name => name == Self.Name) > 1;
+    }
+
+    // ---- copy, rolled back or old
+
+    private static StoreStep AnnounceCopy(StoreStep step, long wallMs)
+    {
+        var (store, state, effect) = step;
+        if (!store.OwesCopyMark || state.Level < FeatureLevel.V070) return step;
+        return new(store with { OwesCopyMark = false }, Copies.Mark(state, store.Self, wallMs), effect);
+    }
+
+    private StoreStep Compare(ClusterState own, ClusterState merged, StoreFacts facts, long wallMs)
+    {
+        var next = this with { HasMerged = true };
+        if (!IsDurable) return new(next, merged);
+        var isFirst = !HasMerged;
+        var isOld = HasMissedCalls(own, merged);
+        var isRolledBack = isFirst && !isOld && !facts.IsCopy && IsSuperseded(own, merged);
+        if ((isFirst || isOld) && PossibleLoss.WasAcceptedWithout(own, merged))
+            merged = PossibleLoss.Record(merged, $"returned {Self} {wallMs}");
+        return isRolledBack ? new(next with { IsWritingRollback = true }, merged, StoreEffect.MarkRolledBack) : new(next, merged);
+    }
+
+    // Another store has run in the node's name since this one, which therefore lacks writes.
+    private bool IsSuperseded(ClusterState own, ClusterState merged) => !Saved.Ring.To.IsNone
+        && merged.Entries[EntryTag.StoreReplaced, Self.Name].Follows(own.Entries[EntryTag.StoreReplaced, Self.Name]);
+
+    private StoreStep Judge(ClusterState own, ClusterState proposed)
+    {
+        if (!HasMissedCalls(own, proposed)) return new(this, proposed);
+        if (new RollCalls(proposed).PredatesRestore(new RollCalls(own).Stamp)) proposed = OnlyCopies.PredateRestore(proposed, Self);
+        return new(this with { IsOld = true }, proposed, StoreEffect.SetAside);
+    }
+
+    private bool HasMissedCalls(ClusterState own, ClusterState other) =>
+        StampToJudge(own) is { } stamp && new RollCalls(other).IsOld(stamp);
+
+    // Null: no roll call makes this store old.
+    private RollStamp? StampToJudge(ClusterState own)
+    {
+        if (Answers.IsTrusted) return null;
+        var stamp = new RollCalls(own).Stamp;
+        // A new store has no founding id yet, like a cluster that was founded before 0.6.0.
+        return stamp == default && !Saved.Members.ContainsKey(Self) ? null : stamp;
+    }
+
+    // ---- what the cluster is told
+
+    private StoreStep Report(ClusterState state, StoreFacts facts)
+    {
+        var gaps = facts.Gaps;
+        if (!IsDurable || state.Level < FeatureLevel.V090 || state.Ring.To.IsNone || gaps.IsUndecided) return new(this, state);
+        var entries = Claim(state, gaps);
+        // The flag's version rises even if the refill has ended since the last report.
+        var isNewGap = gaps.IsReplaced && gaps.Generation != FlaggedGeneration;
+        if (isNewGap) entries = entries.WithFlag(EntryTag.StoreReplaced, Self.Name, isOn: true);
+        var isRefilling = (isNewGap || IsFlaggedReplaced) && !gaps.IsEmpty;
+        entries = entries.WithFlag(EntryTag.StoreReplaced, Self.Name, isRefilling);
+        if (facts.HasSetAside && Saved.Level < FeatureLevel.V090)
+            entries = entries.WithFlag(EntryTag.SetAsideAtUpgrade, Self.Name, isOn: true);
+        if (entries != state.Entries) state = state with { Entries = entries };
+        var next = this with
+        {
+            OwesClaim = false,
+            IsFlaggedReplaced = isRefilling,
+            FlaggedGeneration = isNewGap ? gaps.Generation : FlaggedGeneration,
+        };
+        return new(next, RecordPossibleLosses(state));
+    }
+
+    private TaggedEntries Claim(ClusterState state, StoreGaps gaps)
+    {
+        var isNew = Saved.Members.IsEmpty || Saved.Ring.To.IsNone;
+        if (!OwesClaim || (isNew && !gaps.IsNewStore)) return state.Entries;
+        // A store from before feature level 0.9.0 claims the founding that it was opened with.
+        var founding = (isNew ? state : Saved).Header.FoundingId;
+        return state.Entries.WithFlag(EntryTag.FirstStore, $"{Self} {founding}", isOn: true);
+    }
+
+    private static ClusterState RecordPossibleLosses(ClusterState state)
+    {
+        // Earlier releases did not record whether such stores were old at the same time.
+        if (state.Entries.All(EntryTag.SetAsideAtUpgrade).Skip(1).Any()) state = PossibleLoss.Record(state, "upgraded");
+        // Only founders that boot without their volumes, and meet no other member, can pass for first stores again.
+        var repeats = ClaimsOf(state).CountBy(node => node).Where(claims => claims.Value > 1).ToArray();
+        if (repeats.Length < 2) return state;
+        return PossibleLoss.Record(state, $"founded {state.Header.FoundingId} {repeats.Sum(claims => claims.Value)}");
+    }
+
+    // The name of a node for each store that has passed for its first.
+    private static IEnumerable<string> ClaimsOf(ClusterState state) =>
+        state.Entries.All(EntryTag.FirstStore).Select(claim => claim.Name.Split(' ')[0]);
+}
