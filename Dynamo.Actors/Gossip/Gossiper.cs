@@ -199,6 +199,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             default: Unhandled(message); break;
         }
         _detection.Settle(Sender);
+        _mismatches.NoteOutvoted(_store.IsOutvoted);
         PublishOpinions();
         _access.SetCurrent(!_view.Ring.IsNone && (_access.Policy.IsOpen ? _life.ShowsDirectory : _life.IsServing));
         if (!wasServing) Publish();
@@ -208,7 +209,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private void OnGossip(IGossip gossip)
     {
         if (!_admission.LetIn(gossip, Sender)) return;
-        _life.Hear(gossip);
+        // A peer of another history cannot confirm that this node is a member.
+        if (gossip is not GossipDelta { Difference: var theirs } || !_store.IsDisputed(theirs)) _life.Hear(gossip);
         if (gossip.From.Node != _self.Id) Change(_levels.Heard(gossip.From, _view.State));
         _detection.Hear(gossip, Sender);
         switch (gossip)
@@ -265,6 +267,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _saver.RoundBegan(_view);
         _life.On(new LifeEvent.RoundBegan());
         _mismatches.RoundBegan();
+        _store.RoundBegan();
         if (_life.IsServing) Change(_levels.Count(_view));
         if (_life.IsServing) _rollCalls.Step();
         if (_life.IsServing) _store.Step();

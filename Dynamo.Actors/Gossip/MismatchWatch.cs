@@ -17,6 +17,7 @@ internal sealed class MismatchWatch(
 {
     private readonly Mismatches _mismatches = new();
     private (int Rejecters, bool AreMajority) _reported;
+    private bool _isOutvoted;
 
     private ImmutableArray<NodeId> Ring => node.State.Ring.Serving.IsNone && founders.Contains(node.Self.Id)
         ? founders : [.. node.State.Ring.Serving.Nodes.Where(owner => !node.State.IsGone(owner))];
@@ -39,6 +40,14 @@ internal sealed class MismatchWatch(
         if (_mismatches.Admit(address, comparedSettings: gossip is GossipSyn or GossipAck or GossipMarks)) Publish();
     }
 
+    /// <summary>A node whose history most of its ring refuses is out of service too.</summary>
+    public void NoteOutvoted(bool isOutvoted)
+    {
+        if (isOutvoted == _isOutvoted) return;
+        _isOutvoted = isOutvoted;
+        life.On(new LifeEvent.Rejections(_reported.AreMajority || isOutvoted));
+    }
+
     public void RoundBegan()
     {
         if (_mismatches.IsEmpty) return;
@@ -56,7 +65,7 @@ internal sealed class MismatchWatch(
         // Random rounds would take long to reach the majority of a large ring.
         if (before.Rejecters == 0)
             foreach (var peer in Peers) openRound(peer);
-        life.On(new LifeEvent.Rejections(_reported.AreMajority));
+        life.On(new LifeEvent.Rejections(_reported.AreMajority || _isOutvoted));
         var text = $"{Mismatches.Warning}: node {node.Self.Id} serves no requests until its configuration matches";
         if (!_reported.AreMajority) warnings.Clear("rejected");
         else if (warnings.Raise("rejected", text, long.MaxValue)) context.GetLogger().Error("{0}", text);

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Disasters;
 using Dynamo.Core.Membership;
@@ -16,12 +17,12 @@ internal sealed record StoreIsOld(ClusterState State);
 internal sealed class OwnStore
 {
     private const string AnswersName = "roll-calls";
-    private const long WarningMs = 60_000;
     private readonly IGossipNode _node;
     private readonly IStorageEngine _engine;
     private readonly WarningBoard _warnings;
     private readonly IActorRef _parent;
     private readonly ITimeProvider _time;
+    private readonly ILoggingAdapter _log;
     private RecoveryRounds _recovery;
     private Task? _rollbackWrite;
 
@@ -29,7 +30,7 @@ internal sealed class OwnStore
         IGossipNode node, NodeId self, DynamoSettings settings, IStorageEngine engine, WarningBoard warnings, IActorContext gossiper)
     {
         (_node, _engine, _warnings) = (node, engine, warnings);
-        (_parent, _time) = (gossiper.Parent, gossiper.System.Scheduler);
+        (_parent, _time, _log) = (gossiper.Parent, gossiper.System.Scheduler, gossiper.GetLogger());
         var saved = SavedState.Load(engine, settings);
         var answers = engine.IsCopy ? null : SavedState.Load(engine, settings, AnswersName, AnswerLog.Read);
         Lifecycle = StoreLifecycle.Open(self, settings.Cluster.Name, saved, answers ?? AnswerLog.Empty, Facts);
@@ -40,6 +41,9 @@ internal sealed class OwnStore
 
     /// <inheritdoc cref="RecoveryRounds.Awaited"/>
     public IEnumerable<Member> Awaited => _recovery.Awaited(_node.State, _node.IsUnreachable);
+
+    /// <summary>Most of the ring refuses the recovery that this store is from.</summary>
+    public bool IsOutvoted => _recovery.Dispute.HasEarlierMajority(_node.State, _node.IsUnreachable);
 
     private StoreFacts Facts => new(_engine.Store, _engine.Gaps, _engine.IsVolatile, _engine.IsCopy, _engine.SetAside > 0);
 
@@ -95,12 +99,28 @@ internal sealed class OwnStore
         else _warnings.Clear("pending recovery");
     }
 
+    /// <summary>Call in each round, also while the node does not serve.</summary>
+    public void RoundBegan()
+    {
+        _recovery = _recovery.RoundBegan();
+        NodeId[] refused = [.. _recovery.Dispute.Recovered.Where(peer => !_node.IsUnreachable(peer))];
+        Warn("recovery", refused.Length == 0 ? null : Dispute.Refusal(refused));
+        Warn("outvoted", IsOutvoted ? Dispute.Outvoted(Lifecycle.Self) : null);
+    }
+
+    /// <inheritdoc cref="RecoveryRounds.EndsHistory"/>
+    public bool IsDisputed(ClusterState difference) => _recovery.EndsHistory(_node.State, Lifecycle, difference);
+
     /// <returns>The state to adopt; null: the peer's difference is refused.</returns>
     public ClusterState? Merge(NodeId peer, ClusterState difference)
     {
-        (_recovery, var merged) = _recovery.Merge(_node.State, peer, difference, _node.IsUnreachable);
-        if (merged is not null) return On(new StoreEvent.Merged(_node.State), merged);
-        _warnings.Raise("recovery", RecoveryRounds.Refusal(peer), _node.NowMs + WarningMs);
-        return null;
+        (_recovery, var merged) = _recovery.Merge(_node.State, Lifecycle, peer, difference, _node.IsUnreachable);
+        return merged is null ? null : On(new StoreEvent.Merged(_node.State), merged);
+    }
+
+    private void Warn(string subject, string? text)
+    {
+        if (text is null) _warnings.Clear(subject);
+        else if (_warnings.Raise(subject, text, long.MaxValue)) _log.Warning("{0}", text);
     }
 }

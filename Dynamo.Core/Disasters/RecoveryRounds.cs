@@ -4,6 +4,7 @@ using Dynamo.Core.Planning;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Tombstones;
 
 namespace Dynamo.Core.Disasters;
 
@@ -17,8 +18,13 @@ internal sealed record RecoveryRounds(NodeId Self)
     /// <summary>After so many rounds a node has met the members that run, also those that its ring does not name.</summary>
     public int SettleRounds { get; init; } = DefaultSettleRounds;
 
-    /// <summary>The peers whose states this process has merged, and which are of no later recovery.</summary>
+    /// <summary>The peers whose states this process has merged, and which are of this node's history.</summary>
     public ImmutableSortedSet<NodeId> Met { get; private init; } = [];
+
+    public Dispute Dispute { get; private init; } = Dispute.None;
+
+    /// <summary>Since the start, also while the node did not serve. Counts up to <see cref="SettleRounds"/>.</summary>
+    public int Rounds { get; private init; }
 
     /// <summary>A recovery has been pending for long enough to tell the operator.</summary>
     public bool IsOverdue => PendingRounds > RoundsToWarn;
@@ -33,17 +39,24 @@ internal sealed record RecoveryRounds(NodeId Self)
     private int PendingRounds { get; init; }
 
     /// <summary>The peer has the same state as this node.</summary>
-    public RecoveryRounds Agrees(NodeId peer) => this with { Met = Met.Add(peer) };
+    public RecoveryRounds Agrees(NodeId peer) => this with { Met = Met.Add(peer), Dispute = Dispute.Without(peer) };
 
     /// <summary>The peer has sent the marks of another state.</summary>
     public RecoveryRounds Differs(NodeId peer) => this with { Exchanging = Exchanging.Add(peer) };
 
-    /// <summary>The members with which the node should open a round, so that a recovery can end.</summary>
+    public RecoveryRounds RoundBegan() => this with { Rounds = Math.Min(Rounds + 1, SettleRounds) };
+
+    /// <summary>The members with which the node should open a round, so that a recovery or a dispute can end.</summary>
     public IEnumerable<Member> Awaited(ClusterState state, Func<NodeId, bool> isUnreachable)
     {
-        if (!RingRecovery.TakesPart(state, Self) || state.RingMembers.FirstOrDefault() != Self) return [];
-        var unmet = Others(state).Where(peer => !Met.Contains(peer) && !isUnreachable(peer));
-        return unmet.Select(peer => state.Members.GetValueOrDefault(peer)).OfType<Member>().Take(PeersPerRound);
+        var endsRecovery = RingRecovery.TakesPart(state, Self) && state.RingMembers.FirstOrDefault() == Self;
+        if (!endsRecovery && Dispute.IsEmpty) return [];
+        var voters = Dispute.Recovered.IsEmpty ? state.RingMembers : state.RingMembers.Union(Dispute.RecoveredRing);
+        var unmet = voters.Where(peer => peer != Self && !Met.Contains(peer) && !isUnreachable(peer));
+        // Peers that have shown a history come last. They are asked again because they may change their disks.
+        return unmet.OrderBy(peer => Dispute.Recovered.Contains(peer) || Dispute.Earlier.Contains(peer))
+            .Select(peer => Dispute.RecoveredMembers.GetValueOrDefault(peer) ?? state.Members.GetValueOrDefault(peer))
+            .OfType<Member>().Take(PeersPerRound);
     }
 
     /// <summary>Call in each round of a node that serves.</summary>
@@ -63,24 +76,45 @@ internal sealed record RecoveryRounds(NodeId Self)
         return (next with { PendingRounds = pendingRounds }, state);
     }
 
-    /// <returns>With the merged state; null: the peer's difference is refused.</returns>
+    /// <returns>With the merged state; null: the peer's whole difference is refused.</returns>
     public (RecoveryRounds Next, ClusterState? Merged) Merge(
-        ClusterState state, NodeId peer, ClusterState difference, Func<NodeId, bool> isUnreachable)
+        ClusterState state, StoreLifecycle store, NodeId peer, ClusterState difference, Func<NodeId, bool> isUnreachable)
     {
         var next = this with { Exchanging = Exchanging.Remove(peer) };
-        if (RingRecovery.Undoes(difference, state))
+        if (EndsHistory(state, store, difference))
         {
-            next = next with { Met = Met.Remove(peer) };
-            if (next.ServesWithMajority(state, isUnreachable) && !RingRecovery.TakesPart(state, Self)) return (next, null);
+            next = next with { Met = Met.Remove(peer), Dispute = Dispute.WithRecovered(peer, difference, state) };
+            if (!next.Yields(state, difference, isUnreachable)) return (next, null);
+            next = next with { Dispute = Dispute.None };
         }
-        if (Exchanging.Contains(peer)) next = next.Agrees(peer);
+        var theirs = new RollCalls(difference).Stamp;
+        if (theirs != default && new RollCalls(state).HasEndedHistoryOf(theirs))
+            next = next with { Met = Met.Remove(peer), Dispute = next.Dispute.WithEarlier(peer) };
+        else if (Exchanging.Contains(peer)) next = next.Agrees(peer);
         (state, difference) = RingRecovery.Align(state, Self, difference);
         return (next, GossipExchange.Accept(state, peer, difference));
     }
 
-    public static string Refusal(NodeId peer) =>
-        $"node {peer} was recovered from copies or a backup, but most members still run with a later ring, and refuse its "
-        + $"own. To keep this cluster, start {peer} empty; to follow the recovery, stop these members and start them one by one";
+    /// <summary>Whether a peer's recovery would make the store old, or discard a plan that this history has carried out.</summary>
+    public bool EndsHistory(ClusterState state, StoreLifecycle store, ClusterState difference)
+    {
+        if (store.IsEndedBy(state, difference)) return true;
+        // The operator has given up the history of a marked copy.
+        return RingRecovery.Undoes(difference, state) && !store.IsFreshCopy && !RingRecovery.TakesPart(state, Self);
+    }
+
+    private bool Yields(ClusterState state, ClusterState difference, Func<NodeId, bool> isUnreachable)
+    {
+        if (state.RingMembers.Count() < Dispute.MinRing)
+        {
+            return !RingRecovery.Undoes(difference, state) || RingRecovery.TakesPart(state, Self)
+                || !ServesWithMajority(state, isUnreachable);
+        }
+        if (Dispute.HasRecoveredMajority(state, isUnreachable)) return true;
+        // The former peers of an old machine may all be gone.
+        var isAlone = Rounds >= SettleRounds && !Others(state).Any(Met.Contains);
+        return isAlone && Dispute.IsRecoveredCluster(Self, state, isUnreachable);
+    }
 
     private IEnumerable<NodeId> Others(ClusterState state) => state.RingMembers.Where(member => member != Self);
 

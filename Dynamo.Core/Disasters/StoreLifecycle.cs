@@ -96,6 +96,10 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     /// <summary>Whether the node may begin and answer roll calls. A replaced store must first know that it is one.</summary>
     public bool TakesRollCalls(StoreGaps gaps) => !gaps.IsUndecided && !IsWritingRollback;
 
+    /// <summary>Whether a peer's difference is of a recovery to which this store is old.</summary>
+    public bool IsEndedBy(ClusterState own, ClusterState difference) =>
+        StampToJudge(own) is { } stamp && new RollCalls(difference).HasEndedHistoryOf(stamp);
+
     /// <summary>Whether the store is a copy that no running cluster has told its roll calls.</summary>
     public bool LacksRollCalls(ClusterState state) =>
         IsFreshCopy && state.Level >= FeatureLevel.V090 && new RollCalls(state).Stamp.Call == 0;

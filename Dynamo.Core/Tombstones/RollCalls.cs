@@ -58,10 +58,12 @@ internal sealed class RollCalls(ClusterState state)
         state.Entries[EntryTag.RollAnswer, NameOf(Stamp, node)].Version >= Stamp.Call;
 
     /// <summary>Whether a store with this stamp may hold values whose tombstones are gone.</summary>
-    /// <remarks>To a recovery, every store of an earlier founding is at call 0.</remarks>
-    public bool IsOld(RollStamp store) => LatestCalls(state).Any(latest => latest.Stamp.Founding == store.Founding
-        ? latest.Stamp.Call - store.Call > RollStamp.MaxLag
-        : latest.IsOfRecovery && latest.Stamp.Founding > store.Founding && latest.Stamp.Call > RollStamp.MaxLag);
+    public bool IsOld(RollStamp store) => HasEndedHistoryOf(store) || LatestCalls(state).Any(latest =>
+        latest.Stamp.Founding == store.Founding && latest.Stamp.Call - store.Call > RollStamp.MaxLag);
+
+    /// <summary>Whether a store is old because a recovery has followed its founding, and counts it as being at call 0.</summary>
+    public bool HasEndedHistoryOf(RollStamp store) => LatestCalls(state).Any(latest =>
+        latest.IsOfRecovery && latest.Stamp.Founding > store.Founding && latest.Stamp.Call > RollStamp.MaxLag);
 
     public TaggedEntries Begin() => state.Entries.With(
         EntryTag.RollCall, NameOf(Stamp), state.Entries[EntryTag.RollCall, NameOf(Stamp)] with { Version = Stamp.Call + 1 });

@@ -92,6 +92,53 @@ public sealed class DisasterModelTests
         Assert.False(PossibleLoss.Stands(Boot(PossibleLoss.Accept(met), met)));
     }
 
+    /// <summary>Every interleaving of gossip, rounds and restarts, after c has started on a disk of an abandoned recovery.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void One_disk_of_an_abandoned_recovery_condemns_no_member_of_the_majority(bool wasRestore)
+    {
+        var live = After(Founded, calls: 1);
+        var stray = Abandoned(wasRestore);
+        ImmutableArray<ModelNode> start = [Running(Nodes[0], live), Running(Nodes[1], live), Running(Nodes[2], stray)];
+
+        Assert.DoesNotContain(ModelNode.Search(start, Meetings), world => world.Any(node => node.Store.IsOld));
+    }
+
+    [Fact]
+    public void One_old_disk_among_recovered_members_becomes_old_and_condemns_none()
+    {
+        var (old, recovered) = (After(Founded, calls: 1), Abandoned(wasRestore: true));
+        ImmutableArray<ModelNode> start = [Running(Nodes[0], old), Running(Nodes[1], recovered), Running(Nodes[2], recovered)];
+
+        Assert.All(ModelNode.Search(start, Meetings), world =>
+        {
+            Assert.DoesNotContain(world[1..], node => node.Store.IsOld);
+            Assert.True(world[1..].Aggregate(world[0], (node, peer) => node.Receive(peer.Id, peer.State)).Store.IsOld);
+        });
+    }
+
+    // A recovery that has run for long enough to make every earlier store old.
+    private static ClusterState Abandoned(bool wasRestore)
+    {
+        var empty = ModelNode.Founded(FeatureLevel.V090, Founding + 1, Nodes);
+        var copy = ModelNode.Boot(Nodes[2], Founded, ModelNode.MarkedCopy).Receive(Nodes[1], Founded);
+        var begun = wasRestore ? empty.With(new RollCalls(empty).BeginRestore(Founding + 1, ModelNode.NowMs)) : copy.BeginCall().State;
+        return After(begun, RollStamp.MaxLag);
+    }
+
+    private static ModelNode Running(NodeId id, ClusterState state) => ModelNode.Boot(id, state, ModelNode.Intact, rounds: 1);
+
+    private static IEnumerable<ImmutableArray<ModelNode>> Meetings(ImmutableArray<ModelNode> world)
+    {
+        foreach (var (i, node) in world.Index().Where(node => !node.Item.Store.IsOld))
+        {
+            yield return world.SetItem(i, node.Round());
+            yield return world.SetItem(i, node.Restart());
+            foreach (var peer in world.RemoveAt(i)) yield return world.SetItem(i, node.Receive(peer.Id, peer.State));
+        }
+    }
+
     private static ClusterState Boot(ClusterState state, ClusterState saved) => Nodes.Aggregate(state, (all, node) =>
         ModelNode.Boot(node, saved, saved.Members.IsEmpty ? ModelNode.Blank : ModelNode.Intact).Change(all).Report().State);
 

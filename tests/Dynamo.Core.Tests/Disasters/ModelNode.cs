@@ -38,7 +38,7 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     /// <summary>What tells two nodes of a search apart.</summary>
     public object Key => (State.Entries.Hash, State.Ring.Epoch, Facts.Gaps.IsEmpty, Store.Answers.Last, Store.Answers.IsTrusted,
         Store with { Answers = AnswerLog.Empty, Saved = ClusterState.Empty },
-        Recovery.HasEnrolled, Recovery.ServedRounds, string.Concat(Recovery.Met));
+        Recovery.HasEnrolled, Recovery.ServedRounds, string.Concat(Recovery.Met), string.Concat(Recovery.Dispute.Recovered));
 
     // Null: no write of a rollback has ended since the last report.
     private bool? HasWrittenRollback { get; init; }
@@ -97,7 +97,7 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     public ModelNode Receive(NodeId peer, ClusterState difference)
     {
         if (Store.IsOld) return this;
-        var (recovery, merged) = Recovery.Differs(peer).Merge(State, peer, difference, _ => false);
+        var (recovery, merged) = Recovery.Differs(peer).Merge(State, Store, peer, difference, _ => false);
         var node = this with { Recovery = recovery };
         if (merged is null) return node;
         (node, merged) = node.On(new StoreEvent.Merged(State), merged);
@@ -115,7 +115,7 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     public ModelNode Round()
     {
         var node = On(new StoreEvent.Adopting()).On(new StoreEvent.RoundBegan());
-        var (recovery, state) = node.Recovery.Step(node.State, node.Store, node.Facts.Gaps, NowMs);
+        var (recovery, state) = node.Recovery.RoundBegan().Step(node.State, node.Store, node.Facts.Gaps, NowMs);
         return (node with { Recovery = recovery }).Change(state);
     }
 

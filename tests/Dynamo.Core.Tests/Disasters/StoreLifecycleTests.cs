@@ -44,6 +44,9 @@ public sealed class StoreLifecycleTests
         ["linked"] => state.With(LinkState.Empty.With(ModelNode.Site, Linked).With("west", Linked)),
         ["calls", var count] => ModelNode.After(state, int.Parse(count)),
         ["restore"] => state.With(new RollCalls(state).BeginRestore(Founding + 1, ModelNode.NowMs)),
+        ["recover"] => RingRecovery.Advance(
+            RingRecovery.Enrol(state, state.RingMembers, ModelNode.NowMs), state.RingMembers.First(), _ => true),
+        ["epoch", var epoch] => state.With(state.Ring.At(long.Parse(epoch))),
         ["enrol", var name] => RingRecovery.Enrol(state, [new(name)], ModelNode.NowMs),
         ["accepted-loss"] => PossibleLoss.Accept(PossibleLoss.Record(state, "filled")),
         ["flag", var tag, .. var name] =>
@@ -58,6 +61,7 @@ public sealed class StoreLifecycleTests
     private string Happen(string[] words)
     {
         if (words is ["is"]) return Listed(Traits());
+        if (words is ["asks"]) return Listed(_node.Recovery.Awaited(_node.State, _ => false).Select(member => $"{member.Id}"));
         if (words is ["says"]) return Listed(Statements());
         _node = After(_node with { Effects = [] }, words);
         return Listed(_node.Effects.Distinct().Select(effect => $"{effect}"));
@@ -73,6 +77,8 @@ public sealed class StoreLifecycleTests
         ["meet", var name] => node.Change(node.State.With(ModelNode.MemberOf(new(name)))),
         ["former-life"] => node.MeetFormerLife().Round(),
         ["gossip"] => node.Receive(B, _cluster),
+        ["gossip", var name] => node.Receive(new(name), _cluster),
+        ["snapshot-gossip", var name] => node.Receive(new(name), _disk),
         ["rounds", var count] => Enumerable.Range(0, int.Parse(count)).Aggregate(node, (last, _) => last.Round()),
         ["report"] => node.Report(),
         ["begin-call"] => node.BeginCall(),
@@ -97,6 +103,8 @@ public sealed class StoreLifecycleTests
         else if (!gaps.IsEmpty) yield return "refilling";
         if (store.IsEmpty(gaps)) yield return "empty";
         if (store.IsFreshCopy) yield return "fresh copy";
+        if (!_node.Recovery.Dispute.Recovered.IsEmpty) yield return $"refusing {string.Join(' ', _node.Recovery.Dispute.Recovered)}";
+        if (_node.Recovery.Dispute.HasEarlierMajority(_node.State, _ => false)) yield return "outvoted";
         if (store.IsOld) yield return "old";
         else if (!store.TakesRollCalls(gaps)) yield return "silent";
     }

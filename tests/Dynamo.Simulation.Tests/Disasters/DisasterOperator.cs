@@ -22,6 +22,25 @@ internal sealed class DisasterOperator(DisasterSite site)
     public string Status => string.Join(" | ", _cluster.Members.ToArray()
         .SelectMany(node => Run(_admin.StatusAsync(node.Address, Timeout)).Warnings).Distinct());
 
+    public static bool IsDispute(string warning) => warning.Contains("To follow the recovery", StringComparison.Ordinal);
+
+    /// <summary>Marks the stores of all nodes that refuse a recovery as copies, as their status says.</summary>
+    /// <returns>Those nodes.</returns>
+    public SimNode[] FollowDisputedRecovery()
+    {
+        SimNode[] refusing =
+            [.. _cluster.Members.ToArray().Where(node => Run(_admin.StatusAsync(node.Address, Timeout)).Warnings.Any(IsDispute))];
+        foreach (var node in refusing)
+        {
+            site.AllowRevivals(entry => site.Serves(node, entry.Key));
+            _cluster.Kill(node, losesTail: false);
+            node.Disk.Copy(isMarked: true)();
+            _cluster.World.Note($"operator: marks the store of {node.Id} as a copy");
+        }
+        foreach (var node in refusing) _cluster.Start(node);
+        return refusing;
+    }
+
     public MemberInfo MemberOf(SimNode node) =>
         Run(_admin.ClusterAsync(node.Address, Timeout)).Members.Single(member => member.Id == node.Id);
 

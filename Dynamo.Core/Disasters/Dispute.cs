@@ -1,0 +1,77 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Core.Disasters;
+
+/// <summary>
+/// The peers that have shown a node another history than its own. Nothing in two histories says which of them the operator
+/// wants, so the majority of the ring decides (docs/decisions/disasters.md).
+/// </summary>
+internal sealed record Dispute
+{
+    /// <summary>A smaller ring has no majority without the node itself.</summary>
+    public const int MinRing = 3;
+
+    public static readonly Dispute None = new();
+
+    /// <summary>The peers of a recovery that would end this node's history.</summary>
+    public ImmutableSortedSet<NodeId> Recovered { get; private init; } = [];
+
+    /// <summary>The peers of a history that this node's recovery would end.</summary>
+    public ImmutableSortedSet<NodeId> Earlier { get; private init; } = [];
+
+    /// <summary>The members of the recovered ring.</summary>
+    public ImmutableArray<NodeId> RecoveredRing { get; private init; } = [];
+
+    /// <summary>The entries in the refused differences, which have the addresses of those members.</summary>
+    public ImmutableSortedDictionary<NodeId, Member> RecoveredMembers { get; private init; } = ClusterState.Empty.Members;
+
+    public bool IsEmpty => Recovered.IsEmpty && Earlier.IsEmpty;
+
+    public static string Refusal(IReadOnlyList<NodeId> peers) =>
+        $"the history of a restore or a start from copies is refused, because too few members have it: {NodeNames.Some([.. peers])}. "
+        + "To keep this cluster, stop those nodes, and start them on their own volumes or empty. To follow the recovery, "
+        + "stop all nodes that say this, create the file is-a-copy in their data directories, and start them again";
+
+    public static string Outvoted(NodeId self) =>
+        $"node {self} runs on the disk of a restore or a start from copies, but most members run without that recovery, so "
+        + "it serves no requests. To keep their cluster, start it on its own volume or empty";
+
+    /// <summary>The peer has shown a recovery that would end this node's history.</summary>
+    public Dispute WithRecovered(NodeId peer, ClusterState difference, ClusterState own) => this with
+    {
+        Recovered = Recovered.Add(peer),
+        Earlier = Earlier.Remove(peer),
+        // A difference has no ring if the two rings are equal.
+        RecoveredRing = [.. (difference.Ring.To.IsNone ? own : difference).RingMembers],
+        RecoveredMembers = RecoveredMembers.SetItems(difference.Members),
+    };
+
+    public Dispute WithEarlier(NodeId peer) => Without(peer) with { Earlier = Earlier.Add(peer) };
+
+    /// <summary>The peer has shown this node's own history.</summary>
+    public Dispute Without(NodeId peer) =>
+        IsEmpty ? this : this with { Recovered = Recovered.Remove(peer), Earlier = Earlier.Remove(peer) };
+
+    /// <summary>Whether most of this node's ring runs the recovery.</summary>
+    public bool HasRecoveredMajority(ClusterState own, Func<NodeId, bool> isUnreachable) =>
+        AreMajority(Recovered.Where(peer => !isUnreachable(peer)), [.. own.RingMembers]);
+
+    /// <summary>Whether most of this node's ring runs without its recovery, and so refuses it.</summary>
+    public bool HasEarlierMajority(ClusterState own, Func<NodeId, bool> isUnreachable) =>
+        !Earlier.IsEmpty && own.RingMembers.Count() >= MinRing
+        && AreMajority(Earlier.Where(peer => !isUnreachable(peer)), [.. own.RingMembers]);
+
+    /// <summary>Whether the recovery runs as a cluster of its own, and is more than one member on the wrong disk.</summary>
+    public bool IsRecoveredCluster(NodeId self, ClusterState own, Func<NodeId, bool> isUnreachable)
+    {
+        NodeId[] witnesses = [.. Recovered.Where(peer => RecoveredRing.Contains(peer) && !isUnreachable(peer))];
+        if (witnesses is [var only] && own.RingMembers.Contains(only)) return false;
+        return AreMajority(witnesses, RecoveredRing.Remove(self));
+    }
+
+    private static bool AreMajority(IEnumerable<NodeId> nodes, ImmutableArray<NodeId> ring) =>
+        nodes.Count(ring.Contains) >= QuorumRules.Majority(ring.Length);
+}

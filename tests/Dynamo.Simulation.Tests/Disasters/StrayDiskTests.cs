@@ -1,0 +1,79 @@
+using Dynamo.Simulation.Tests.World;
+
+namespace Dynamo.Simulation.Tests.Disasters;
+
+/// <summary>Disks of an <see cref="AbandonedRecovery"/> meet the cluster that went on without them.</summary>
+public sealed class StrayDiskTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_majority_keeps_its_records_also_across_restarts(bool restores) => Run(nodes: 3, restores, (site, abandoned) =>
+    {
+        var (live, stray) = (abandoned.Members[..2], abandoned.Members[2]);
+        abandoned.Stray(stray);
+        site.Wait(6);
+        site.Work(2);
+        Assert.Empty(abandoned.Judge());
+        Assert.Contains(abandoned.WarningsOf(stray), warning => warning.Contains("serves no requests", StringComparison.Ordinal));
+
+        // The first to start hears only the stray for a while.
+        foreach (var node in live) site.Cluster.Kill(node, losesTail: false);
+        foreach (var node in live)
+        {
+            site.Cluster.Start(node);
+            site.Wait(15);
+        }
+        Assert.Empty(abandoned.Judge());
+        AssertAllReadable(site);
+
+        abandoned.PutVolumesBack();
+        site.Settle();
+        Assert.Equal("", new DisasterOperator(site).Status);
+    });
+
+    [Fact]
+    public void Two_strays_of_five_acknowledge_no_write() => Run(nodes: 5, restores: false, (site, abandoned) =>
+    {
+        abandoned.Stray(abandoned.Members[..2]);
+        site.Wait(6);
+        site.Work(8);
+        Assert.Empty(abandoned.Judge());
+
+        abandoned.PutVolumesBack();
+        site.Settle();
+
+        AssertAllReadable(site);
+    });
+
+    [Fact]
+    public void An_operator_can_make_the_majority_follow_the_recovery() => Run(nodes: 3, restores: true, (site, abandoned) =>
+    {
+        var (admin, stray) = (new DisasterOperator(site), abandoned.Members[2]);
+        abandoned.Stray(stray);
+        site.Wait(8);
+        var ring = stray.State.Ring;
+
+        Assert.Equal(abandoned.Members[..2], admin.FollowDisputedRecovery());
+        site.Settle();
+
+        Assert.All(abandoned.Members, node => Assert.Equal((ring, 0), (node.State.Ring, node.Engine!.SetAside)));
+        Assert.False(DisasterOperator.IsDispute(admin.Status));
+        AssertAllReadable(site);
+    });
+
+    private static void AssertAllReadable(DisasterSite site) =>
+        Assert.All(site.Look().Where(key => key.Entry.IsDeleteAcknowledged is null), key => Assert.True(key.IsReadable));
+
+    private static void Run(int nodes, bool restores, Action<DisasterSite, AbandonedRecovery> test) => OwnThread.Run(() =>
+    {
+        using var cluster = new SimCluster(new SimWorld(1), DisasterSite.OptionsOf(nodes, hasSingle: false));
+        var site = DisasterSite.Open(cluster);
+        site.Work(4);
+        var abandoned = new AbandonedRecovery(cluster);
+        abandoned.Run(restores);
+        site.Work(2);
+        test(site, abandoned);
+        Assert.Empty(site.Ledger.Violations);
+    });
+}
