@@ -13,6 +13,8 @@ internal sealed class StoreFence
 {
     private static readonly ConditionalWeakTable<ActorSystem, StoreFence> BySystem = [];
     private volatile Stamps? _stamps;
+    private volatile ClusterState _state = ClusterState.Empty;
+    private volatile bool _isSoleMember;
 
     /// <summary>The stamp to send. Null: the system has no node, or the node has not reached feature level 0.8.0.</summary>
     public RollStamp? Stamp => _stamps?.Sent;
@@ -23,12 +25,30 @@ internal sealed class StoreFence
     {
         var calls = new RollCalls(state);
         _stamps = state.Level < FeatureLevel.V080 ? null : new(calls.SentStamp, calls.Stamp, calls.FormerStamp);
+        _state = state;
+        _isSoleMember = state.RingMembers.Count() == 1;
     }
 
     /// <summary>A blocked request gets no response, so its sender treats this node as down.</summary>
-    public bool Blocks(StoreRequest request, IActorRef sender) => !Accepts(request.Stamp.GetValueOrDefault())
+    public bool Blocks(StoreRequest request, IActorRef sender)
+    {
+        var theirs = request.Stamp.GetValueOrDefault();
+        if (IsOfUnknownHistory(theirs, sender)) return true;
         // A restore has no store, and writes old values on purpose.
-        && (request.Stamp is not null || sender.Path.Address is { System: NodePaths.SystemName, HasGlobalScope: true });
+        return !Accepts(theirs) && (request.Stamp is not null || IsPeer(sender));
+    }
+
+    private static bool IsPeer(IActorRef sender) => sender.Path.Address is { System: NodePaths.SystemName, HasGlobalScope: true };
+
+    // Founders that have lost their disks may have founded a second cluster, whose young stamp matches that of the first.
+    // The stamp's founding is no proof for a sole founder, because its peers may have adopted it.
+    private bool IsOfUnknownHistory(RollStamp theirs, IActorRef sender)
+    {
+        var isSuspect = _isSoleMember || (_stamps is { } own && own.Latest.Founding != theirs.Founding);
+        if (!isSuspect || _state.Ring.To.IsNone || !IsPeer(sender)) return false;
+        var from = sender.Path.Address;
+        return !_state.Members.Values.Any(member => member.Address.Host == from.Host && member.Address.Port == from.Port);
+    }
 
     private bool Accepts(RollStamp theirs)
     {

@@ -115,7 +115,7 @@ internal sealed class OwnStore
     public ClusterState? Merge(NodeId peer, ClusterState difference)
     {
         (_recovery, var merged) = _recovery.Merge(_node.State, Lifecycle, peer, difference, _node.IsUnreachable);
-        return merged is null ? null : On(new StoreEvent.Merged(_node.State), merged);
+        return merged is null ? null : On(new StoreEvent.Merged(_node.State, difference.Header), merged);
     }
 
     private void Warn(string subject, string? text)

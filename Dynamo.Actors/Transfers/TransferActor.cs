@@ -189,7 +189,7 @@ internal sealed class TransferActor : UntypedActor, IWithTimers
                 Context.Parent.Tell(new PartitionReceived(received.Epoch, received.PlanId, received.Partition));
                 break;
             case ReceiveEffect.Commit commit:
-                CommitAsync(commit, View.Ring, Context.Parent).PipeTo(
+                CommitAsync(commit, View, Context.Parent).PipeTo(
                     Self, success: isDone => new Recorded(commit.Of, isDone), failure: _ => new Recorded(commit.Of, IsDone: false));
                 break;
             // A timer would wait for the scheduler's next tick.
@@ -242,13 +242,21 @@ internal sealed class TransferActor : UntypedActor, IWithTimers
         failure: _ => new Compared(incoming, ComparedSource.Failed($"the comparison with node {owner} took too long")));
 
     // The loss comes first, so that no crash leaves the partition looking complete.
-    private async Task<bool> CommitAsync(ReceiveEffect.Commit commit, HashRing ring, IActorRef node)
+    private async Task<bool> CommitAsync(ReceiveEffect.Commit commit, ClusterView view, IActorRef node)
     {
         var (fill, n) = commit;
+        var ring = view.Ring;
         if (!commit.MajorityLost.IsEmpty)
         {
-            await node.Ask<ChangeState>(
-                new ChangeState(state => FeedRules.Renew(state, commit.MajorityLost, _settings.Bucket)), _settings.Request.Timeout);
+            // The gap may have opened for a ring that this actor has yet to hear of, and that has more sources.
+            var isCurrent = false;
+            var renewal = new ChangeState(state =>
+            {
+                isCurrent = state.Ring.IsSamePlan(view.State.Ring);
+                return isCurrent ? FeedRules.Renew(state, commit.MajorityLost, _settings.Bucket) : state;
+            });
+            await node.Ask<ChangeState>(renewal, _settings.Request.Timeout);
+            if (!isCurrent) return false;
             _log.Warning("partition {0}: a majority of its replicas had lost data, so feed cursors expire", fill.Partition);
         }
         if (commit.ShowsPossibleLoss && !_engine.IsVolatile)

@@ -20,7 +20,8 @@ internal abstract record StoreEvent
     public sealed record FormerLifeMet : StoreEvent;
 
     /// <summary>Comes with the merge of the node's own state and a peer's difference.</summary>
-    public sealed record Merged(ClusterState Own) : StoreEvent;
+    /// <param name="PeerHeader">Blank if the difference has none.</param>
+    public sealed record Merged(ClusterState Own, ClusterHeader PeerHeader) : StoreEvent;
 
     /// <summary>Comes with any state that is to replace the node's own, which an old store must not adopt.</summary>
     public sealed record Proposed(ClusterState Own) : StoreEvent;

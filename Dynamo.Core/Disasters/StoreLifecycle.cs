@@ -79,7 +79,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         StoreEvent.Opened => new(
             this, IsFreshCopy ? RollCalls.Forget(state) : state, facts.IsCopy ? StoreEffect.SaveAnswers : StoreEffect.None),
         StoreEvent.FormerLifeMet => new(this with { HasPredecessor = true }, state),
-        StoreEvent.Merged merged => Compare(merged.Own, state, facts, wallMs),
+        StoreEvent.Merged merge => Compare(merge, state, facts, wallMs),
         StoreEvent.Proposed proposed => Judge(proposed.Own, state),
         StoreEvent.Adopting => AnnounceCopy(Decide(state, facts), wallMs),
         StoreEvent.RollCallDue => Report(state, facts),
@@ -116,6 +116,8 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         var gaps = facts.Gaps;
         if (!WasUndecided || !gaps.IsNewStore) return new(this, state);
         var wasRestarted = gaps.IsUndecided && Saved.Members.ContainsKey(Self);
+        // A sole founder would refill from nobody, and report a loss. Its peers' entries come with their ring.
+        if (!gaps.IsUndecided && state.Members.Count == 1) return new(this, state);
         if (HasPredecessor || (wasRestarted && UndecidedStores.MayHavePredecessor(Saved, state, Self, facts.Id)))
             return new(this with { HasPredecessor = true }, state, StoreEffect.OpenGap);
         if (!gaps.IsUndecided) return new(this, state);
@@ -146,16 +148,30 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         return new(store with { OwesCopyMark = false }, Copies.Mark(state, store.Self, wallMs), effect);
     }
 
-    private StoreStep Compare(ClusterState own, ClusterState merged, StoreFacts facts, long wallMs)
+    private StoreStep Compare(StoreEvent.Merged merge, ClusterState merged, StoreFacts facts, long wallMs)
     {
-        var next = this with { HasMerged = true };
-        if (!IsDurable) return new(next, merged);
-        var isFirst = !HasMerged;
+        var (own, isFirst) = (merge.Own, !HasMerged);
         var isOld = HasMissedCalls(own, merged);
-        var isRolledBack = isFirst && !isOld && !facts.IsCopy && IsSuperseded(own, merged);
-        if ((isFirst || isOld) && PossibleLoss.WasAcceptedWithout(own, merged))
+        var isSuperseded = IsDurable && isFirst && !facts.IsCopy && IsSuperseded(own, merged);
+        var lacksWrites = !isOld && (isSuperseded || HasFoundedAgain(merge, merged));
+        if (IsDurable && (isFirst || isOld) && PossibleLoss.WasAcceptedWithout(own, merged))
             merged = PossibleLoss.Record(merged, $"returned {Self} {wallMs}");
-        return isRolledBack ? new(next with { IsWritingRollback = true }, merged, StoreEffect.MarkRolledBack) : new(next, merged);
+        var next = this with { HasMerged = true, IsWritingRollback = IsWritingRollback || lacksWrites };
+        return new(next, merged, lacksWrites ? StoreEffect.MarkRolledBack : StoreEffect.None);
+    }
+
+    // The store has founded a ring of its own, and now gets that of a cluster in which another store ran in its name.
+    private bool HasFoundedAgain(StoreEvent.Merged merge, ClusterState merged)
+    {
+        var (own, ring) = (merge.Own, merged.Ring);
+        if (!own.RingMembers.SequenceEqual([Self]) || ring.IsSamePlan(own.Ring) || !merged.RingMembers.Contains(Self)) return false;
+        // A plan that this node has yet to acknowledge is the growth of its own ring.
+        if (!ring.IsSettled && !ring.Reports.ContainsKey(Self)) return false;
+        // After a crash, a store may have forgotten its own acknowledgement.
+        var founding = own.Header.FoundingId;
+        if (merge.PeerHeader != default && merge.PeerHeader.FoundingId != founding) return true;
+        // The peer may have adopted this store's founding id already.
+        return merged.Entries.All(EntryTag.FirstStore).Any(claim => NodeOf(claim.Name) == Self.Name && claim.Name != ClaimOf(founding));
     }
 
     // Another store has run in the node's name since this one, which therefore lacks writes.
@@ -211,7 +227,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         if (!OwesClaim || (isNew && !gaps.IsNewStore)) return state.Entries;
         // A store from before feature level 0.9.0 claims the founding that it was opened with.
         var founding = (isNew ? state : Saved).Header.FoundingId;
-        return state.Entries.WithFlag(EntryTag.FirstStore, $"{Self} {founding}", isOn: true);
+        return state.Entries.WithFlag(EntryTag.FirstStore, ClaimOf(founding), isOn: true);
     }
 
     private static ClusterState RecordPossibleLosses(ClusterState state)
@@ -226,5 +242,9 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
 
     // The name of a node for each store that has passed for its first.
     private static IEnumerable<string> ClaimsOf(ClusterState state) =>
-        state.Entries.All(EntryTag.FirstStore).Select(claim => claim.Name.Split(' ')[0]);
+        state.Entries.All(EntryTag.FirstStore).Select(claim => NodeOf(claim.Name));
+
+    private static string NodeOf(string claim) => claim.Split(' ')[0];
+
+    private string ClaimOf(long founding) => $"{Self} {founding}";
 }

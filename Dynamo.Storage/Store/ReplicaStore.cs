@@ -21,6 +21,7 @@ public class ReplicaStore : IStorageEngine
     private readonly Compactor _compactor;
     private readonly ICommitDriver _driver;
     private readonly Preloader? _preloader;
+    private volatile OpeningGaps? _opening;
     private bool _isDisposed;
 
     /// <param name="driver">Null: a writer thread.</param>
@@ -67,7 +68,8 @@ public class ReplicaStore : IStorageEngine
 
     public IFeedIndexes Feeds { get; }
 
-    public StoreGaps Gaps => _writer.State.Gaps;
+    /// <summary>With a gap whose commit is still in flight, because the store must stop counting at once.</summary>
+    public StoreGaps Gaps => _opening is { Commit.IsCompleted: false } opening ? opening.Gaps : _writer.State.Gaps;
 
     public long Tombstones => _writer.State.Tombstones;
 
@@ -176,7 +178,7 @@ public class ReplicaStore : IStorageEngine
         while (true)
         {
             var (state, rows) = (_writer.State, _backend.Snapshot());
-            if (state.Gaps.Generation == Gaps.Generation) return new Snapshot(rows, state, _writer.Changes);
+            if (state.Gaps.Generation == _writer.State.Gaps.Generation) return new Snapshot(rows, state, _writer.Changes);
             rows.Dispose();
         }
     }
@@ -209,11 +211,11 @@ public class ReplicaStore : IStorageEngine
     }
 
     public Task OpenGapAsync(Token first, Token last) =>
-        Exclusively(open => open.State.Gaps = open.State.Gaps.Open(first, last));
+        Open(Gaps.Open(first, last), open => open.State.Gaps = open.State.Gaps.Open(first, last));
 
     public Task SyncAsync() => Exclusively(open => open.ForcesSync = open.State.IsUnsynced);
 
-    public Task MarkAsOldCopyAsync() => Exclusively(open => open.MarkAsOldCopy());
+    public Task MarkAsOldCopyAsync() => Open(Gaps.OpenAll(), open => open.MarkAsOldCopy());
 
     public async Task<bool> CloseGapAsync(Token first, Token last, long generation)
     {
@@ -270,6 +272,13 @@ public class ReplicaStore : IStorageEngine
         return job.Task;
     }
 
+    private Task Open(StoreGaps gaps, Action<Transaction> work)
+    {
+        var commit = Exclusively(work);
+        _opening = new(gaps, commit);
+        return commit;
+    }
+
     private Task<ImmutableArray<Applied>> Exclusively(Action<Transaction> work) =>
         Submit(new CommitJob([]) { Exclusive = work });
 
@@ -278,6 +287,8 @@ public class ReplicaStore : IStorageEngine
         _driver.Submit(job);
         return job.Task;
     }
+
+    private sealed record OpeningGaps(StoreGaps Gaps, Task Commit);
 
     private sealed class Snapshot(IRowReader rows, StoreState state, ChangeMarks changes) : IStoreSnapshot
     {

@@ -100,7 +100,7 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
         var (recovery, merged) = Recovery.Differs(peer).Merge(State, Store, peer, difference, _ => false);
         var node = this with { Recovery = recovery };
         if (merged is null) return node;
-        (node, merged) = node.On(new StoreEvent.Merged(State), merged);
+        (node, merged) = node.On(new StoreEvent.Merged(State, difference.Header), merged);
         return node.Change(merged);
     }
 

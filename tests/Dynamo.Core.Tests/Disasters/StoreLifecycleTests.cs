@@ -1,3 +1,4 @@
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Disasters;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
@@ -46,6 +47,8 @@ public sealed class StoreLifecycleTests
         ["restore"] => state.With(new RollCalls(state).BeginRestore(Founding + 1, ModelNode.NowMs)),
         ["recover"] => RingRecovery.Advance(
             RingRecovery.Enrol(state, state.RingMembers, ModelNode.NowMs), state.RingMembers.First(), _ => true),
+        ["founding", var id] => state with { Header = state.Header with { FoundingId = long.Parse(id) } },
+        ["plan-join", var name] => Planned(Staging.Stage(state.With(ModelNode.MemberOf(new(name))), new(name), ChangeKind.Join, null)),
         ["epoch", var epoch] => state.With(state.Ring.At(long.Parse(epoch))),
         ["enrol", var name] => RingRecovery.Enrol(state, [new(name)], ModelNode.NowMs),
         ["accepted-loss"] => PossibleLoss.Accept(PossibleLoss.Record(state, "filled")),
@@ -53,6 +56,9 @@ public sealed class StoreLifecycleTests
             state.With(state.Entries.WithFlag(Enum.Parse<EntryTag>(tag), string.Join(' ', name), isOn: true)),
         _ => throw new FormatException(string.Join(' ', words)),
     };
+
+    private static ClusterState Planned(ClusterState staged) =>
+        RingPlan.Of(staged, BucketOptions.Default, _ => true).Commit(staged, B, _ => true);
 
     private static Datacenter Linked => new(1, LinkStatus.Active, "east", new(1, []));
 
