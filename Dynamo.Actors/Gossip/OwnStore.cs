@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Settings;
@@ -23,6 +24,7 @@ internal sealed class OwnStore
     private readonly IActorRef _parent;
     private readonly ITimeProvider _time;
     private readonly ILoggingAdapter _log;
+    private readonly ImmutableArray<NodeId> _founders;
     private RecoveryRounds _recovery;
     private Task? _rollbackWrite;
 
@@ -31,6 +33,8 @@ internal sealed class OwnStore
     {
         (_node, _engine, _warnings) = (node, engine, warnings);
         (_parent, _time, _log) = (gossiper.Parent, gossiper.System.Scheduler, gossiper.GetLogger());
+        // With the memory engine, a restart of all nodes forms no ring without a founder.
+        _founders = engine.IsVolatile ? [] : settings.Cluster.Founders;
         var saved = SavedState.Load(engine, settings);
         var answers = engine.IsCopy ? null : SavedState.Load(engine, settings, AnswersName, AnswerLog.Read);
         Lifecycle = StoreLifecycle.Open(self, settings.Cluster.Name, saved, answers ?? AnswerLog.Empty, Facts);
@@ -105,6 +109,7 @@ internal sealed class OwnStore
         _recovery = _recovery.RoundBegan();
         NodeId[] refused = [.. _recovery.Dispute.Recovered.Where(peer => !_node.IsUnreachable(peer))];
         Warn("recovery", refused.Length == 0 ? null : Dispute.Refusal(refused));
+        Warn("founder", SoleFounder.Warning(_founders, Lifecycle.Self, _node.State));
         Warn("outvoted", IsOutvoted ? Dispute.Outvoted(Lifecycle.Self) : null);
     }
 

@@ -63,6 +63,7 @@ internal static class LocalStart
         if (busy.Length > 0 && (running.Length == 0 || asked.Add is not null || busy.Length == missing.Length)) throw new FailedException(busy[0].Why!);
         missing = [.. missing.Except(busy.Select(b => b.Node))];
         await NodeFiles.CheckOwnAsync(folder, cluster, missing, cancellation);
+        cluster = await RingGrowth.NoteAsync(folder, cluster, admin);
         folder.Save(cluster);
         NodeFiles.Write(folder, cluster, missing);
 
@@ -84,6 +85,8 @@ internal static class LocalStart
             folder.Save(cluster.With(started.Select(n => n.Stopped())));
             throw;
         }
+        cluster = await RingGrowth.NoteAsync(folder, cluster, admin);
+        folder.Save(cluster);
         failures = [.. busy.Select(b => b.Why!), .. failures];
         return failures.Count == 0 ? cluster : throw new FailedException($"{string.Join("; ", failures)}. The other nodes run in the background: 'dynamo down --dir {ShellQuoting.Quote(folder.Path)}' stops them");
     }
