@@ -14,6 +14,10 @@ public sealed class LimitTests
     public void A_lagging_replica_shows_a_put_that_the_context_has_forgotten() =>
         AssertExcused(ContextScripts.OutgrowContext, Rule.NoFalseSibling, Excuse.ForgottenPut);
 
+    [Fact]
+    public void A_site_that_starts_from_copies_gets_back_a_key_whose_delete_it_had_not_sent() =>
+        AssertExcused(LinkScripts.RollBackUnsentDelete, Rule.DeletedStaysDeleted, Excuse.OldCopy);
+
     private static void AssertExcused(Func<SimulationRun> script, Rule rule, Excuse excuse)
     {
         var run = OwnThread.Run(script);

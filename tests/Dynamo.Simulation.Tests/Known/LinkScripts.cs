@@ -49,6 +49,57 @@ internal static class LinkScripts
         return result!;
     }
 
+    /// <summary>
+    /// A site deletes three keys, and is then started from copies that have none of their values. One delete has reached the
+    /// other site, one is in the copies, and one is in neither. Only the last may be undone.
+    /// </summary>
+    public static SimulationRun RollBackUnsentDelete()
+    {
+        SimulationRun? result = null;
+        TwoSites.Run(two =>
+        {
+            var (world, ledger) = (two.World, new Ledger(two.World));
+            var history = new History(two.East.Cluster.Shape.Buckets, () => 0) { Tally = world.Tally };
+            var (east, west) = (Operated(two.East.Cluster), Operated(two.West.Cluster));
+            two.Link();
+            var (copied, sent, unsent) = (ledger.Add(Ledger.Shop), ledger.Add(Ledger.Shop), ledger.Add(Ledger.Shop));
+            two.West.Put(copied.Key, bytes: 1);
+            two.Sync();
+            two.Cut();
+            Delete(copied);
+            two.Wait(1);
+            var copies = east.Cluster.Members.Select(node => node.Disk.Copy()).ToArray();
+            two.West.Put(sent.Key, bytes: 1);
+            two.West.Put(unsent.Key, bytes: 1);
+            two.Wan.Heal();
+            two.Sync();
+            Delete(sent);
+            two.Sync();
+            two.Cut();
+            Delete(unsent);
+
+            new LinkOperator(world, ledger, [east, west], new(1)).RollBack(east, copies);
+            two.Wan.Heal();
+            two.Wait(15);
+            two.Finish(east.Admin.MergeCopiesAsync(east.Contact, TwoSites.Limit));
+            two.Sync();
+
+            Assert.Equal([unsent], ledger.Keys.Where(key => key.DeleteRolledBackIn is not null));
+            Assert.Equal([unsent], ledger.Keys.Where(key => two.East.Get(key.Key).IsFound));
+            new SiteOperator(world, ledger, [east, west], new(1)).JudgeRevival(unsent, east);
+            result = Simulation.Summary(world, history, ledger.Violations);
+
+            OperatedSite Operated(SimCluster cluster) => new(cluster.Name, cluster, new(cluster, new(1), Scenario.Usual, history));
+
+            void Delete(Links.LedgerKey key)
+            {
+                two.Finish(two.East.Client.DeleteAsync(key.Key, two.East.Get(key.Key).Context));
+                key.DeletedIn = east;
+            }
+        });
+        return result!;
+    }
+
     /// <summary>Reads the recovery point every three seconds, while overlapping outages strike the sending site.</summary>
     public static SimulationRun WatchRecoveryPoint(
         int nodes, int samples, Func<SimCluster, History, Outages> outagesOf, WireMutation mutation = default)

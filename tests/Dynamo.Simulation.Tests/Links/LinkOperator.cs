@@ -126,7 +126,8 @@ internal sealed class LinkOperator(SimWorld world, Ledger ledger, OperatedSite[]
         return false;
     }
 
-    private void RollBack(OperatedSite site, Action[] copies)
+    /// <summary>Starts a site from copies, and notes in the ledger what that may cost.</summary>
+    public void RollBack(OperatedSite site, Action[] copies)
     {
         world.Note($"{site} starts from copies");
         site.RolledBackAt = world.Now;
@@ -139,7 +140,7 @@ internal sealed class LinkOperator(SimWorld world, Ledger ledger, OperatedSite[]
         foreach (var node in site.Cluster.Members.ToArray()) site.Cluster.Start(node);
         foreach (var key in ledger.Keys.Where(key => site.Held(key.Key).IsDeleted)) key.MissingFromCopyOf = site;
         foreach (var key in ledger.Keys.Where(key => site.HasAnyValue(key.Key))) key.InCopyOf = site;
-        foreach (var key in unsentDeletes.Where(key => !site.HasTombstone(key.Key))) key.IsDeleteRolledBack = true;
+        foreach (var key in unsentDeletes.Where(key => !site.HasTombstone(key.Key))) key.DeleteRolledBackIn = site;
     }
 
     private Task PauseAsync(TimeSpan max) => world.Delay(max * random.NextDouble());

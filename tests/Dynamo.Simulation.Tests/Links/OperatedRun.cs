@@ -126,9 +126,7 @@ internal sealed class OperatedRun
                 if (key.Bucket == Ledger.Home && !commands.HomeSites.Contains(site)
                     && !_world.Tally.Excuses(Rule.BucketStays, Excuse.MissedLink, key.SentBeforeLinkTo == site))
                     _ledger.Report(Rule.BucketStays, $"{site} holds {key}");
-                if (key.DeletedIn == site && !key.MayBeUndeleted && group.Contains(site) && !_world.Tally.Excuses(
-                    Rule.DeletedStaysDeleted, Excuse.OldCopy, commands.MayRevive(key, site)))
-                    _ledger.Report(Rule.DeletedStaysDeleted, $"{key} was deleted in {site}, and is back");
+                if (group.Contains(site)) commands.JudgeRevival(key, site);
             }
             foreach (var key in _ledger.Keys.Where(key => key.Origin == site && !key.MayBeDeleted))
             {

@@ -23,11 +23,19 @@ internal sealed class SiteOperator(SimWorld world, Ledger ledger, OperatedSite[]
     public bool HasMerged { get; private set; }
 
     /// <summary>
-    /// The key's value is in copies from which the site was started, or which were merged into all sites. Or those copies
-    /// have replaced its only tombstones.
+    /// The key's value is in copies from which the site was started, or which were merged into all sites. Or the copies
+    /// of the site that acknowledged the delete have replaced its only tombstones.
     /// </summary>
     public bool MayRevive(LedgerKey key, OperatedSite site) =>
-        key.InCopyOf == site || (key.InCopyOf is not null && HasMerged) || key.IsDeleteRolledBack;
+        key.InCopyOf == site || (key.InCopyOf is not null && HasMerged) || key.DeleteRolledBackIn == site;
+
+    /// <summary>Call for a key of which the site has a value in the end.</summary>
+    public void JudgeRevival(LedgerKey key, OperatedSite site)
+    {
+        if (key.DeletedIn != site || key.MayBeUndeleted) return;
+        if (!ledger.Tally.Excuses(Rule.DeletedStaysDeleted, Excuse.OldCopy, MayRevive(key, site)))
+            ledger.Report(Rule.DeletedStaysDeleted, $"{key} was deleted in {site}, and is back");
+    }
 
     // A mutant's run repeats the command that the mutation breaks, so that few seeds catch it.
     private int? Focus => world.Mutation switch
