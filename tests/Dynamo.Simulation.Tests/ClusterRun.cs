@@ -1,4 +1,6 @@
+using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.Backups;
+using Dynamo.Simulation.Tests.Disasters;
 using Dynamo.Simulation.Tests.Links;
 using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.Swarm;
@@ -77,7 +79,8 @@ internal sealed class ClusterRun
         var earlyReaps = _sites.Sum(site => site.Cluster.Reaps);
         Heal();
         Judge();
-        var found = _found.Concat(Reported());
+        var found = _found.Concat(Reported()).ToList();
+        if (found.Count == 0) found.AddRange(MeetDisaster());
         return Simulation.Summary(_world, _history, found) with
         {
             RingChanges = _sites.Sum(site => site.RingChanges),
@@ -233,6 +236,18 @@ internal sealed class ClusterRun
         _found.AddRange(_links.Sync());
         foreach (var (_, app) in _apps)
             foreach (var linked in Survivors.Except([Host])) Host.Cluster.Finish(app.CheckLinkedAsync(linked));
+    }
+
+    // The history has been judged, because these incidents lose more than it allows. Backups end with their own.
+    private IReadOnlyList<Violation> MeetDisaster()
+    {
+        var (cluster, random) = (Host.Cluster, _world.Stream("disaster"));
+        if (_scenario is not { IsSwarm: true, Sites: 1, BacksUp: false } || cluster.IsVolatile) return [];
+        NodeId[] ring = [.. cluster.State.RingMembers];
+        if (cluster.Shape.Nodes == 1 && ring.Length > 1 && ring.Contains(cluster.Nodes[0].Id))
+            return new FounderOperator(cluster).RunIncident();
+        if (ring.Length < 3 || random.Next(3) > 0) return [];
+        return new AbandonedRecovery(cluster).RunIncident(random, restores: false, work: () => { });
     }
 
     private void JudgeRebuilds(BackupOperator backups)

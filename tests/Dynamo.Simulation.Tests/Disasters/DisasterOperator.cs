@@ -41,6 +41,19 @@ internal sealed class DisasterOperator(DisasterSite site)
         return refusing;
     }
 
+    /// <summary>If no node has a ring, makes all of them founders, as the manual says for a rebuild.</summary>
+    public void FoundIfEmpty()
+    {
+        SimNode[] nodes = [.. _cluster.Members];
+        if (!_cluster.State.Ring.To.IsNone) return;
+        foreach (var node in nodes)
+        {
+            _cluster.Kill(node, losesTail: false);
+            node.Overrides += $"\ndynamo.cluster.founders = [{string.Join(", ", nodes.Select(founder => founder.Id))}]\n";
+            _cluster.Start(node);
+        }
+    }
+
     public MemberInfo MemberOf(SimNode node) =>
         Run(_admin.ClusterAsync(node.Address, Timeout)).Members.Single(member => member.Id == node.Id);
 

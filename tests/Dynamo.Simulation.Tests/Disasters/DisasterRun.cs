@@ -32,11 +32,15 @@ internal sealed partial class DisasterRun(DisasterSite site)
     {
         var world = new SimWorld(seed, scenario.KeepsLog) { Mutation = scenario.Wire };
         var shape = world.Stream("shape");
-        using var cluster =
-            new SimCluster(world, DisasterSite.OptionsOf(shape.Next(3, 6), shape.Next(3) == 0, scenario.Storage));
+        var options = DisasterSite.OptionsOf(shape.Next(3, 6), shape.Next(3) == 0, scenario.Storage);
+        var (full, hasOneFounder) = (options.Shape, world.Stream("founders").Next(4) == 0);
+        if (hasOneFounder) options = options with { Shape = full with { Nodes = 1, Spares = full.Nodes - 1 + full.Spares } };
+        using var cluster = new SimCluster(world, options);
+        if (hasOneFounder) Grow(cluster, full.Nodes);
         var site = DisasterSite.Open(cluster);
         var run = new DisasterRun(site);
         bool HasFailed() => site.Ledger.Violations.Any(found => found.Rule == (scenario.Sought ?? found.Rule));
+        if (world.Stream("stopgap") is var stopgap && stopgap.Next(4) == 0) run.AbandonRecovery(stopgap);
         if (world.Stream("fork").Next(3) == 0) run.RecoverAcrossRingChanges(HasFailed);
         else for (var i = 1; i <= Incidents && !HasFailed(); i++) run.Incident(isLast: i == Incidents);
         var faults = site.Ledger.Violations.DistinctBy(violation => violation.Rule);
@@ -58,6 +62,25 @@ internal sealed partial class DisasterRun(DisasterSite site)
         Strike(struck, node => node == snapshot.Node ? Swap.Unmarked : Swap.Empty, _ => snapshot);
         Judge(retires: false);
         return site.Ledger.Violations;
+    }
+
+    private static void Grow(SimCluster cluster, int nodes)
+    {
+        var founder = new FounderOperator(cluster);
+        cluster.World.RunUntil(() => !founder.Node.State.Ring.To.IsNone, DisasterSite.Limit);
+        founder.GrowTo(nodes);
+        founder.FollowAdvice();
+    }
+
+    private void AbandonRecovery(Random random)
+    {
+        site.Work(random.Next(2, 8));
+        site.Settle();
+        // Empty nodes form no ring once a sole founder's configuration has changed.
+        var restores = random.Next(2) == 0 && _cluster.Shape.Nodes > 1;
+        foreach (var found in new AbandonedRecovery(_cluster).RunIncident(random, restores, () => site.Work(4)))
+            site.Ledger.Demand(found.Rule, holds: false, found.Text);
+        Judge(retires: false);
     }
 
     private void Incident(bool isLast)
@@ -85,7 +108,11 @@ internal sealed partial class DisasterRun(DisasterSite site)
 
     private void Judge(bool retires)
     {
-        site.Settle();
+        site.Settle(whenStuck: () =>
+        {
+            _operator.FoundIfEmpty();
+            _operator.FollowDisputedRecovery();
+        });
         GrantExcuses();
         JudgeBystanders();
         _operator.Visit(retires);

@@ -14,6 +14,7 @@ internal sealed class DisasterSite(SimCluster cluster)
     public const string Single = "single";
 
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private readonly DynamoClient _client = cluster.Client("app", resendsPuts: false);
     private readonly Random _random = cluster.Stream("application");
     private readonly List<(LedgerKey Entry, DynamoContext Context)> _undeleted = [];
@@ -69,10 +70,17 @@ internal sealed class DisasterSite(SimCluster cluster)
     }
 
     /// <summary>Waits like an operator, until no refill or hint is left and the replicas are equal.</summary>
-    public void Settle()
+    /// <param name="whenStuck">Runs each time that the operator loses patience.</param>
+    public void Settle(Action? whenStuck = null)
     {
-        var end = cluster.World.Now + Limit;
-        for (var calm = 0; calm < 4 && cluster.World.Now < end; Wait(1)) calm = Obstacles().Any() ? 0 : calm + 1;
+        var (stuckAt, end) = (cluster.World.Now + Patience, cluster.World.Now + Limit);
+        for (var calm = 0; calm < 4 && cluster.World.Now < end; Wait(1))
+        {
+            calm = Obstacles().Any() ? 0 : calm + 1;
+            if (calm > 0 || cluster.World.Now < stuckAt) continue;
+            whenStuck?.Invoke();
+            stuckAt = cluster.World.Now + Patience;
+        }
         Ledger.Demand(Rule.Convergence, !Obstacles().Any(), string.Join("; ", Obstacles().Take(3)));
     }
 

@@ -3,6 +3,7 @@ using Dynamo.Simulation.Tests.World;
 namespace Dynamo.Simulation.Tests.Disasters;
 
 /// <summary>Disks of an <see cref="AbandonedRecovery"/> meet the cluster that went on without them.</summary>
+[Trait("Level", "Soak")]
 public sealed class StrayDiskTests
 {
     [Theory]
