@@ -246,17 +246,12 @@ internal sealed class TransferActor : UntypedActor, IWithTimers
     {
         var (fill, n) = commit;
         var ring = view.Ring;
+        // A sole founder's gap may have opened for a ring that this actor has yet to hear of, and that has other replicas.
+        if (n > 0 && fill.Cause == FillCause.Gap && !await IsCurrentAsync(view.State.Ring, node)) return false;
         if (!commit.MajorityLost.IsEmpty)
         {
-            // The gap may have opened for a ring that this actor has yet to hear of, and that has more sources.
-            var isCurrent = false;
-            var renewal = new ChangeState(state =>
-            {
-                isCurrent = state.Ring.IsSamePlan(view.State.Ring);
-                return isCurrent ? FeedRules.Renew(state, commit.MajorityLost, _settings.Bucket) : state;
-            });
-            await node.Ask<ChangeState>(renewal, _settings.Request.Timeout);
-            if (!isCurrent) return false;
+            await node.Ask<ChangeState>(
+                new ChangeState(state => FeedRules.Renew(state, commit.MajorityLost, _settings.Bucket)), _settings.Request.Timeout);
             _log.Warning("partition {0}: a majority of its replicas had lost data, so feed cursors expire", fill.Partition);
         }
         if (commit.ShowsPossibleLoss && !_engine.IsVolatile)
@@ -272,6 +267,18 @@ internal sealed class TransferActor : UntypedActor, IWithTimers
         }
         var (first, last) = ring.Tokens(fill.Partition);
         return fill.Cause != FillCause.Gap || await _engine.CloseGapAsync(first, last, fill.OwnGaps.Generation);
+    }
+
+    private async Task<bool> IsCurrentAsync(RingVersion ring, IActorRef node)
+    {
+        var isCurrent = false;
+        var look = new ChangeState(state =>
+        {
+            isCurrent = state.Ring.IsSamePlan(ring);
+            return state;
+        });
+        await node.Ask<ChangeState>(look, _settings.Request.Timeout);
+        return isCurrent;
     }
 
     private sealed record Step(int Stream);

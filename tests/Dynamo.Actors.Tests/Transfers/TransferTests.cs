@@ -145,6 +145,29 @@ public sealed class TransferTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
     }
 
     [Fact]
+    public async Task A_refill_from_nobody_closes_no_gap_once_the_node_has_another_ring()
+    {
+        await _engine.MarkAsOldCopyAsync();
+        var alone = ClusterState.Empty.With(RingVersion.Founding(HashRing.Founding([Given.N1], 1, replicas: 3))).With(_self);
+        Start(new ClusterView(Given.N1, alone, []));
+
+        Respond(View().State);
+        var retry = ExpectMsg<ChangeState>(Given.Long);
+        Assert.False(_engine.Gaps.IsEmpty);
+
+        retry.Apply(alone);
+        LastSender.Tell(retry);
+        AwaitCondition(() => _engine.Gaps.IsEmpty, Given.Long, Given.Often);
+
+        void Respond(ClusterState state)
+        {
+            var look = ExpectMsg<ChangeState>(Given.Long);
+            look.Apply(state);
+            LastSender.Tell(look);
+        }
+    }
+
+    [Fact]
     public void A_partition_with_no_owner_left_begins_empty()
     {
         Member[] members = [_self, .. new[] { Given.N2, Given.N3 }.Select(n => _peers[n].Member with { Status = MemberStatus.Removed })];
