@@ -119,17 +119,17 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         // A sole founder would refill from nobody, and report a loss. Its peers' entries come with their ring.
         if (!gaps.IsUndecided && state.Members.Count == 1) return new(this, state);
         if (HasPredecessor || (wasRestarted && UndecidedStores.MayHavePredecessor(Saved, state, Self, facts.Id)))
-            return new(this with { HasPredecessor = true }, state, StoreEffect.OpenGap);
+        {
+            // A small store may be refilled before any round has seen its gap.
+            return new(this with { HasPredecessor = true, EmptyRoundsLeft = EmptyRounds }, state, StoreEffect.OpenGap);
+        }
         if (!gaps.IsUndecided) return new(this, state);
         if (Completeness.KnowsMajority(state)) return new(this, state, StoreEffect.CloseGap);
         return new(this, IsDurable ? UndecidedStores.Announce(state, Self, facts.Id) : state);
     }
 
-    private StoreLifecycle CountRound(ClusterState state, StoreGaps gaps)
-    {
-        var isEmpty = state.Level >= FeatureLevel.V0100 && AwaitsRefill(state, gaps);
-        return this with { EmptyRoundsLeft = isEmpty ? EmptyRounds : Math.Max(0, EmptyRoundsLeft - 1) };
-    }
+    private StoreLifecycle CountRound(ClusterState state, StoreGaps gaps) =>
+        this with { EmptyRoundsLeft = AwaitsRefill(state, gaps) ? EmptyRounds : Math.Max(0, EmptyRoundsLeft - 1) };
 
     // The store was empty at the start, replaces a lost one, and has not been refilled.
     private bool AwaitsRefill(ClusterState state, StoreGaps gaps)
@@ -156,8 +156,10 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         var lacksWrites = !isOld && (isSuperseded || HasFoundedAgain(merge, merged));
         if (IsDurable && (isFirst || isOld) && PossibleLoss.WasAcceptedWithout(own, merged))
             merged = PossibleLoss.Record(merged, $"returned {Self} {wallMs}");
-        var next = this with { HasMerged = true, IsWritingRollback = IsWritingRollback || lacksWrites };
-        return new(next, merged, lacksWrites ? StoreEffect.MarkRolledBack : StoreEffect.None);
+        var next = this with { HasMerged = true };
+        if (!lacksWrites) return new(next, merged);
+        next = next with { IsWritingRollback = true, EmptyRoundsLeft = WasUndecided ? EmptyRounds : 0 };
+        return new(next, merged, StoreEffect.MarkRolledBack);
     }
 
     // The store has founded a ring of its own, and now gets that of a cluster in which another store ran in its name.

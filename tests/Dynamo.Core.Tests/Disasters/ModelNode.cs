@@ -91,7 +91,7 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     public ModelNode Restart() =>
         Boot(Id, State, Facts with { IsCopy = false }, Store.Answers, Recovery.SettleRounds) with { FailsWrites = FailsWrites };
 
-    public ModelNode MeetFormerLife() => On(new StoreEvent.FormerLifeMet());
+    public ModelNode MeetFormerLife() => On(new StoreEvent.FormerLifeMet()).On(new StoreEvent.Adopting());
 
     /// <summary>A whole exchange, in which this node gets the peer's state.</summary>
     public ModelNode Receive(NodeId peer, ClusterState difference)

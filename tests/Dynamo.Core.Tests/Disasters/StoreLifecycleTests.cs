@@ -81,7 +81,7 @@ public sealed class StoreLifecycleTests
         ["restart"] => node.Restart(),
         ["found", .. var names] => node.Change(FoundedAlone(Nodes(names))),
         ["meet", var name] => node.Change(node.State.With(ModelNode.MemberOf(new(name)))),
-        ["former-life"] => node.MeetFormerLife().Round(),
+        ["former-life"] => node.MeetFormerLife(),
         ["gossip"] => node.Receive(B, _cluster),
         ["gossip", var name] => node.Receive(new(name), _cluster),
         ["snapshot-gossip", var name] => node.Receive(new(name), _disk),
