@@ -38,16 +38,18 @@ internal sealed class StoreFence
         return !Accepts(theirs) && (request.Stamp is not null || IsPeer(sender));
     }
 
-    private static bool IsPeer(IActorRef sender) => sender.Path.Address is { System: NodePaths.SystemName, HasGlobalScope: true };
+    private static bool IsPeer(IActorRef sender) =>
+        sender.Path.Address is { System: NodePaths.SystemName, HasGlobalScope: true };
 
-    // Founders that have lost their disks may have founded a second cluster, whose young stamp matches that of the first.
-    // The stamp's founding is no proof for a sole founder, because its peers may have adopted it.
+    // Founders that have lost their disks may have founded a second cluster, whose young stamp matches that of the
+    // first. The stamp's founding is no proof for a sole founder, because its peers may have adopted it.
     private bool IsOfUnknownHistory(RollStamp theirs, IActorRef sender)
     {
         var isSuspect = _isSoleMember || (_stamps is { } own && own.Latest.Founding != theirs.Founding);
         if (!isSuspect || _state.Ring.To.IsNone || !IsPeer(sender)) return false;
         var from = sender.Path.Address;
-        return !_state.Members.Values.Any(member => member.Address.Host == from.Host && member.Address.Port == from.Port);
+        return !_state.Members.Values.Any(
+            member => member.Address.Host == from.Host && member.Address.Port == from.Port);
     }
 
     private bool Accepts(RollStamp theirs)

@@ -63,8 +63,9 @@ internal sealed class OldStoreActor(
         var finding = $"the store of node {settings.Node.Id} is an old copy, which may hold keys that were deleted since";
         if (Left > 0 && engine.Disk is { UsedBytes: > 0 } disk && disk.FreeBytes - engine.Space.ReserveBytes < disk.UsedBytes)
         {
-            Context.Parent.Tell(new StoreNotRenewed($"{finding}, and its disk has no room to refill beside them. Nothing was "
-                + $"deleted: enlarge the disk, or move {settings.Storage.Sqlite.DataDir} away and start the node empty"));
+            Context.Parent.Tell(new StoreNotRenewed(
+                $"{finding}, and its disk has no room to refill beside them. Nothing was deleted: enlarge the disk, "
+                + $"or move {settings.Storage.Sqlite.DataDir} away and start the node empty"));
             return;
         }
         // Calls do not wait for a node whose join the callers have not heard of, and its empty store lacks nothing.

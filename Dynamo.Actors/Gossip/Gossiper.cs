@@ -281,7 +281,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         foreach (var seed in _rounds.TakeSilentSeeds(_view.State, _detection.NowMs)) _detection.Reconnect(seed);
         var syn = Syn();
         foreach (var peer in _rounds.Next(_detection.Peers, _detection.Opinions.IsUnreachable, _view.State, _self.Address, _detection.NowMs)) GossiperAt(peer).Tell(syn);
-        foreach (var member in _store.Awaited.Concat(_levels.Unheard(_view.State))) GossiperAt(member.Address).Tell(syn);
+        foreach (var member in _store.Awaited.Concat(_levels.Unheard(_view.State)))
+            GossiperAt(member.Address).Tell(syn);
     }
 
     // Replacing a provisional ring ends the founding, so the level is chosen first.

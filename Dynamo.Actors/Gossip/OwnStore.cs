@@ -11,10 +11,14 @@ using Dynamo.Core.Tombstones;
 
 namespace Dynamo.Actors.Gossip;
 
-/// <summary>The store has missed roll calls. The gossiper has neither adopted nor saved the state that shows this.</summary>
+/// <summary>
+/// The store has missed roll calls. The gossiper has neither adopted nor saved the state that shows this.
+/// </summary>
 internal sealed record StoreIsOld(ClusterState State);
 
-/// <summary>Feeds this node's <see cref="StoreLifecycle"/> and <see cref="RecoveryRounds"/>, and executes the effects.</summary>
+/// <summary>
+/// Feeds this node's <see cref="StoreLifecycle"/> and <see cref="RecoveryRounds"/>, and executes the effects.
+/// </summary>
 internal sealed class OwnStore
 {
     private const string AnswersName = "roll-calls";
@@ -29,7 +33,8 @@ internal sealed class OwnStore
     private Task? _rollbackWrite;
 
     public OwnStore(
-        IGossipNode node, NodeId self, DynamoSettings settings, IStorageEngine engine, WarningBoard warnings, IActorContext gossiper)
+        IGossipNode node, NodeId self, DynamoSettings settings, IStorageEngine engine, WarningBoard warnings,
+        IActorContext gossiper)
     {
         (_node, _engine, _warnings) = (node, engine, warnings);
         (_parent, _time, _log) = (gossiper.Parent, gossiper.System.Scheduler, gossiper.GetLogger());
@@ -49,7 +54,8 @@ internal sealed class OwnStore
     /// <summary>Most of the ring refuses the recovery that this store is from.</summary>
     public bool IsOutvoted => _recovery.Dispute.HasEarlierMajority(_node.State, _node.IsUnreachable);
 
-    private StoreFacts Facts => new(_engine.Store, _engine.Gaps, _engine.IsVolatile, _engine.IsCopy, _engine.SetAside > 0);
+    private StoreFacts Facts =>
+        new(_engine.Store, _engine.Gaps, _engine.IsVolatile, _engine.IsCopy, _engine.SetAside > 0);
 
     private long WallMs => _time.Now.ToUnixTimeMilliseconds();
 

@@ -35,7 +35,8 @@ internal sealed class RollCaller
     private bool _owesAnswer;
     private bool _isSyncing;
 
-    public RollCaller(IGossipNode node, DynamoSettings settings, IStorageEngine engine, IActorContext gossiper, OwnStore store)
+    public RollCaller(
+        IGossipNode node, DynamoSettings settings, IStorageEngine engine, IActorContext gossiper, OwnStore store)
     {
         (_node, _settings, _engine, _store) = (node, settings, engine, store);
         (_gossiper, _system) = (gossiper.Self, gossiper.System);
@@ -100,7 +101,8 @@ internal sealed class RollCaller
         if (_store.Lifecycle.LacksRollCalls(_node.State)) return _store.Lifecycle.FirstRollCall(_node.State, WallMs);
         var members = _node.State.Present.Count();
         var isTime = _node.NowMs >= _answeredAtMs + (_intervalMs * Math.Max(1, members / MembersPerInterval));
-        return (_engine.Tombstones > 0 || Answers.IsTrusted) && isTime && !_isSyncing && Calls.MayBegin ? Calls.Begin() : null;
+        var isNeeded = _engine.Tombstones > 0 || Answers.IsTrusted;
+        return isNeeded && isTime && !_isSyncing && Calls.MayBegin ? Calls.Begin() : null;
     }
 
     // The sync comes last, so that no crash loses a hint that the vouch names.

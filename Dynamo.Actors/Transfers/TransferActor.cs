@@ -246,7 +246,7 @@ internal sealed class TransferActor : UntypedActor, IWithTimers
     {
         var (fill, n) = commit;
         var ring = view.Ring;
-        // A sole founder's gap may have opened for a ring that this actor has yet to hear of, and that has other replicas.
+        // A sole founder's gap may have opened for a ring with other replicas, which this actor has yet to hear of.
         if (n > 0 && fill.Cause == FillCause.Gap && !await IsCurrentAsync(view.State.Ring, node)) return false;
         if (!commit.MajorityLost.IsEmpty)
         {

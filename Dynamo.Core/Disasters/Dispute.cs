@@ -6,8 +6,8 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Disasters;
 
 /// <summary>
-/// The peers that have shown a node another history than its own. Nothing in two histories says which of them the operator
-/// wants, so the majority of the ring decides (docs/decisions/disasters.md).
+/// The peers that have shown a node another history than its own. Nothing in two histories says which of them the
+/// operator wants, so the majority of the ring decides (docs/decisions/disasters.md).
 /// </summary>
 internal sealed record Dispute
 {
@@ -26,18 +26,20 @@ internal sealed record Dispute
     public ImmutableArray<NodeId> RecoveredRing { get; private init; } = [];
 
     /// <summary>The entries in the refused differences, which have the addresses of those members.</summary>
-    public ImmutableSortedDictionary<NodeId, Member> RecoveredMembers { get; private init; } = ClusterState.Empty.Members;
+    public ImmutableSortedDictionary<NodeId, Member> RecoveredMembers { get; private init; } =
+        ClusterState.Empty.Members;
 
     public bool IsEmpty => Recovered.IsEmpty && Earlier.IsEmpty;
 
     public static string Refusal(IReadOnlyList<NodeId> peers) =>
-        $"the history of a restore or a start from copies is refused, because too few members have it: {NodeNames.Some([.. peers])}. "
-        + "To keep this cluster, stop those nodes, and start them on their own volumes or empty. To follow the recovery, "
-        + "stop all nodes that say this, create the file is-a-copy in their data directories, and start them again";
+        "the history of a restore or a start from copies is refused, because too few members have it: "
+        + $"{NodeNames.Some([.. peers])}. To keep this cluster, stop those nodes, and start them on their own volumes "
+        + "or empty. To follow the recovery, stop all nodes that say this, create the file is-a-copy in their data "
+        + "directories, and start them again";
 
     public static string Outvoted(NodeId self) =>
-        $"node {self} runs on the disk of a restore or a start from copies, but most members run without that recovery, so "
-        + "it serves no requests. To keep their cluster, start it on its own volume or empty";
+        $"node {self} runs on the disk of a restore or a start from copies, but most members run without that "
+        + "recovery, so it serves no requests. To keep their cluster, start it on its own volume or empty";
 
     /// <summary>The peer has shown a recovery that would end this node's history.</summary>
     public Dispute WithRecovered(NodeId peer, ClusterState difference, ClusterState own) => this with
@@ -64,7 +66,9 @@ internal sealed record Dispute
         !Earlier.IsEmpty && own.RingMembers.Count() >= MinRing
         && AreMajority(Earlier.Where(peer => !isUnreachable(peer)), [.. own.RingMembers]);
 
-    /// <summary>Whether the recovery runs as a cluster of its own, and is more than one member on the wrong disk.</summary>
+    /// <summary>
+    /// Whether the recovery runs as a cluster of its own, and is more than one member on the wrong disk.
+    /// </summary>
     public bool IsRecoveredCluster(NodeId self, ClusterState own, Func<NodeId, bool> isUnreachable)
     {
         NodeId[] witnesses = [.. Recovered.Where(peer => RecoveredRing.Contains(peer) && !isUnreachable(peer))];

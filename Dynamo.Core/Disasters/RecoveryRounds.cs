@@ -15,7 +15,9 @@ internal sealed record RecoveryRounds(NodeId Self)
     private const int RoundsToWarn = 3;
     private const int PeersPerRound = 5;
 
-    /// <summary>After so many rounds a node has met the members that run, also those that its ring does not name.</summary>
+    /// <summary>
+    /// After so many rounds a node has met the members that run, also those that its ring does not name.
+    /// </summary>
     public int SettleRounds { get; init; } = DefaultSettleRounds;
 
     /// <summary>The peers whose states this process has merged, and which are of this node's history.</summary>
@@ -60,7 +62,8 @@ internal sealed record RecoveryRounds(NodeId Self)
     }
 
     /// <summary>Call in each round of a node that serves.</summary>
-    public (RecoveryRounds Next, ClusterState State) Step(ClusterState state, StoreLifecycle store, StoreGaps gaps, long wallMs)
+    public (RecoveryRounds Next, ClusterState State) Step(
+        ClusterState state, StoreLifecycle store, StoreGaps gaps, long wallMs)
     {
         var next = this with { ServedRounds = Math.Min(ServedRounds + 1, SettleRounds) };
         if (state.Level < FeatureLevel.V0100) return (next, state);
@@ -71,14 +74,16 @@ internal sealed record RecoveryRounds(NodeId Self)
             state = RingRecovery.Enrol(state, [Self], wallMs);
         }
         // The copy of a cluster's only node may belong to a cluster that has grown since.
-        if (Others(state).Any() || next.ServedRounds >= SettleRounds) state = RingRecovery.Advance(state, Self, Met.Contains);
+        if (Others(state).Any() || next.ServedRounds >= SettleRounds)
+            state = RingRecovery.Advance(state, Self, Met.Contains);
         var pendingRounds = RingRecovery.IsPending(state) ? Math.Min(PendingRounds, RoundsToWarn) + 1 : 0;
         return (next with { PendingRounds = pendingRounds }, state);
     }
 
     /// <returns>With the merged state; null: the peer's whole difference is refused.</returns>
     public (RecoveryRounds Next, ClusterState? Merged) Merge(
-        ClusterState state, StoreLifecycle store, NodeId peer, ClusterState difference, Func<NodeId, bool> isUnreachable)
+        ClusterState state, StoreLifecycle store, NodeId peer, ClusterState difference,
+        Func<NodeId, bool> isUnreachable)
     {
         var next = this with { Exchanging = Exchanging.Remove(peer) };
         if (EndsHistory(state, store, difference))
@@ -95,7 +100,9 @@ internal sealed record RecoveryRounds(NodeId Self)
         return (next, GossipExchange.Accept(state, peer, difference));
     }
 
-    /// <summary>Whether a peer's recovery would make the store old, or discard a plan that this history has carried out.</summary>
+    /// <summary>
+    /// Whether a peer's recovery would make the store old, or discard a plan that this history has carried out.
+    /// </summary>
     public bool EndsHistory(ClusterState state, StoreLifecycle store, ClusterState difference)
     {
         if (store.IsEndedBy(state, difference)) return true;

@@ -15,12 +15,13 @@ internal static class SoleFounder
     public static string? Warning(IReadOnlyCollection<NodeId> founders, NodeId self, ClusterState state)
     {
         if (founders.Count == 0 || founders.Any(founder => founder != self)) return null;
-        var owners = state.Present.Where(member => member.Id != self && state.Ring.Serving.PartitionsOwnedBy(member.Id) > 0);
+        var owners =
+            state.Present.Where(member => member.Id != self && state.Ring.Serving.PartitionsOwnedBy(member.Id) > 0);
         string[] seeds = [.. owners.Take(MaxSeeds).Select(member => $"\"{member.Address}\"")];
         if (seeds.Length == 0) return null;
         // Without seeds, a node with no founders is its own founder again.
-        return $"node {self} is still configured as the only founder, so on an empty disk it could found a second cluster. "
-            + $"Set dynamo.cluster.founders = [] and dynamo.cluster.seeds = [{string.Join(", ", seeds)}] in its configuration. "
-            + "No restart is needed, but this warning stays until the next one";
+        return $"node {self} is still configured as the only founder, so on an empty disk it could found a second "
+            + $"cluster. Set dynamo.cluster.founders = [] and dynamo.cluster.seeds = [{string.Join(", ", seeds)}] in "
+            + "its configuration. No restart is needed, but this warning stays until the next one";
     }
 }

@@ -16,7 +16,9 @@ internal enum StoreEffect
     /// <summary>Close the gap that the store was created with.</summary>
     CloseGap,
 
-    /// <summary>Give the store a new id and a gap over all tokens, and report the end of that write as an event.</summary>
+    /// <summary>
+    /// Give the store a new id and a gap over all tokens, and report the end of that write as an event.
+    /// </summary>
     MarkRolledBack,
 
     /// <summary>Stop the node's actors, set all records aside, and only then save the step's state.</summary>
@@ -25,4 +27,5 @@ internal enum StoreEffect
 
 /// <summary>The result of a <see cref="StoreEvent"/>.</summary>
 /// <param name="State">The cluster's state with which the node goes on.</param>
-internal readonly record struct StoreStep(StoreLifecycle Store, ClusterState State, StoreEffect Effect = StoreEffect.None);
+internal readonly record struct StoreStep(
+    StoreLifecycle Store, ClusterState State, StoreEffect Effect = StoreEffect.None);

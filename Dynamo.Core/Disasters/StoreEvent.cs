@@ -10,7 +10,9 @@ namespace Dynamo.Core.Disasters;
 /// <param name="IsCopy">This process has found the operator's file is-a-copy.</param>
 internal readonly record struct StoreFacts(StoreId Id, StoreGaps Gaps, bool IsVolatile, bool IsCopy, bool HasSetAside);
 
-/// <summary>An input of <see cref="StoreLifecycle"/>. Each comes with a cluster state, by default the node's own.</summary>
+/// <summary>
+/// An input of <see cref="StoreLifecycle"/>. Each comes with a cluster state, by default the node's own.
+/// </summary>
 internal abstract record StoreEvent
 {
     /// <summary>The node is about to gossip for the first time.</summary>

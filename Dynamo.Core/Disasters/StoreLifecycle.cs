@@ -9,8 +9,8 @@ using Dynamo.Core.Tombstones;
 namespace Dynamo.Core.Disasters;
 
 /// <summary>
-/// Decides whether a node's store is its first, a replacement, a copy, rolled back or old (docs/decisions/refills.md and
-/// disasters.md). A store can be several of these at once, so each has its own field.
+/// Decides whether a node's store is its first, a replacement, a copy, rolled back or old (docs/decisions/refills.md
+/// and disasters.md). A store can be several of these at once, so each has its own field.
 /// </summary>
 /// <param name="Saved">The cluster's state with which the store was opened.</param>
 /// <param name="Answers">The store's latest answers to roll calls.</param>
@@ -25,7 +25,9 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     /// <summary>The store was a fresh copy when it was opened.</summary>
     public bool WasFreshCopy { get; private init; }
 
-    /// <summary>The rounds for which a refilled store still counts as empty, because copies may be slow to gossip.</summary>
+    /// <summary>
+    /// The rounds for which a refilled store still counts as empty, because copies may be slow to gossip.
+    /// </summary>
     public int EmptyRounds { get; init; } = RecoveryRounds.DefaultSettleRounds;
 
     private bool IsDurable { get; init; }
@@ -57,11 +59,12 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     /// <param name="answers">As saved. Those of a marked copy are ignored.</param>
     public static StoreLifecycle Open(NodeId self, string site, ClusterState saved, AnswerLog answers, StoreFacts facts)
     {
-        // An undecided store that has met no peer starts as on its first day, so that founders which are restarted before
-        // they meet report no loss.
+        // An undecided store that has met no peer starts as on its first day, so that founders which are restarted
+        // before they meet report no loss.
         if (facts.Gaps.IsUndecided && saved.Members.Count == 1 && !Completeness.KnowsMajority(saved))
             saved = saved with { Members = saved.Members.Clear() };
-        if (facts.IsCopy) answers = AnswerLog.Empty with { Founding = new RollCalls(saved).Stamp.Founding, IsTrusted = true };
+        if (facts.IsCopy)
+            answers = AnswerLog.Empty with { Founding = new RollCalls(saved).Stamp.Founding, IsTrusted = true };
         var store = new StoreLifecycle(self, saved, answers)
         {
             IsDurable = !facts.IsVolatile,
@@ -77,7 +80,9 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     {
         // The engine has deleted the operator's file, and the node may restart before it meets its peers.
         StoreEvent.Opened => new(
-            this, IsFreshCopy ? RollCalls.Forget(state) : state, facts.IsCopy ? StoreEffect.SaveAnswers : StoreEffect.None),
+            this,
+            IsFreshCopy ? RollCalls.Forget(state) : state,
+            facts.IsCopy ? StoreEffect.SaveAnswers : StoreEffect.None),
         StoreEvent.FormerLifeMet => new(this with { HasPredecessor = true }, state),
         StoreEvent.Merged merge => Compare(merge, state, facts, wallMs),
         StoreEvent.Proposed proposed => Judge(proposed.Own, state),
@@ -90,10 +95,14 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         _ => throw new ArgumentOutOfRangeException(nameof(e)),
     };
 
-    /// <summary>Whether the store holds no history of its own, and so may take part in a recovery from copies.</summary>
+    /// <summary>
+    /// Whether the store holds no history of its own, and so may take part in a recovery from copies.
+    /// </summary>
     public bool IsEmpty(StoreGaps gaps) => gaps.IsUndecided || EmptyRoundsLeft > 0;
 
-    /// <summary>Whether the node may begin and answer roll calls. A replaced store must first know that it is one.</summary>
+    /// <summary>
+    /// Whether the node may begin and answer roll calls. A replaced store must first know that it is one.
+    /// </summary>
     public bool TakesRollCalls(StoreGaps gaps) => !gaps.IsUndecided && !IsWritingRollback;
 
     /// <summary>Whether a peer's difference is of a recovery to which this store is old.</summary>
@@ -166,14 +175,16 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     private bool HasFoundedAgain(StoreEvent.Merged merge, ClusterState merged)
     {
         var (own, ring) = (merge.Own, merged.Ring);
-        if (!own.RingMembers.SequenceEqual([Self]) || ring.IsSamePlan(own.Ring) || !merged.RingMembers.Contains(Self)) return false;
+        if (!own.RingMembers.SequenceEqual([Self]) || ring.IsSamePlan(own.Ring) || !merged.RingMembers.Contains(Self))
+            return false;
         // A plan that this node has yet to acknowledge is the growth of its own ring.
         if (!ring.IsSettled && !ring.Reports.ContainsKey(Self)) return false;
         // After a crash, a store may have forgotten its own acknowledgement.
         var founding = own.Header.FoundingId;
         if (merge.PeerHeader != default && merge.PeerHeader.FoundingId != founding) return true;
         // The peer may have adopted this store's founding id already.
-        return merged.Entries.All(EntryTag.FirstStore).Any(claim => NodeOf(claim.Name) == Self.Name && claim.Name != ClaimOf(founding));
+        return merged.Entries.All(EntryTag.FirstStore).Any(
+            claim => NodeOf(claim.Name) == Self.Name && claim.Name != ClaimOf(founding));
     }
 
     // Another store has run in the node's name since this one, which therefore lacks writes.
@@ -183,7 +194,8 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     private StoreStep Judge(ClusterState own, ClusterState proposed)
     {
         if (!HasMissedCalls(own, proposed)) return new(this, proposed);
-        if (new RollCalls(proposed).PredatesRestore(new RollCalls(own).Stamp)) proposed = OnlyCopies.PredateRestore(proposed, Self);
+        if (new RollCalls(proposed).PredatesRestore(new RollCalls(own).Stamp))
+            proposed = OnlyCopies.PredateRestore(proposed, Self);
         return new(this with { IsOld = true }, proposed, StoreEffect.SetAside);
     }
 
@@ -204,7 +216,8 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     private StoreStep Report(ClusterState state, StoreFacts facts)
     {
         var gaps = facts.Gaps;
-        if (!IsDurable || state.Level < FeatureLevel.V090 || state.Ring.To.IsNone || gaps.IsUndecided) return new(this, state);
+        if (!IsDurable || state.Level < FeatureLevel.V090 || state.Ring.To.IsNone || gaps.IsUndecided)
+            return new(this, state);
         var entries = Claim(state, gaps);
         // The flag's version rises even if the refill has ended since the last report.
         var isNewGap = gaps.IsReplaced && gaps.Generation != FlaggedGeneration;

@@ -61,7 +61,9 @@ internal sealed class RollCalls(ClusterState state)
     public bool IsOld(RollStamp store) => HasEndedHistoryOf(store) || LatestCalls(state).Any(latest =>
         latest.Stamp.Founding == store.Founding && latest.Stamp.Call - store.Call > RollStamp.MaxLag);
 
-    /// <summary>Whether a store is old because a recovery has followed its founding, and counts it as being at call 0.</summary>
+    /// <summary>
+    /// Whether a store is old because a recovery has followed its founding, and counts it as being at call 0.
+    /// </summary>
     public bool HasEndedHistoryOf(RollStamp store) => LatestCalls(state).Any(latest =>
         latest.IsOfRecovery && latest.Stamp.Founding > store.Founding && latest.Stamp.Call > RollStamp.MaxLag);
 

@@ -178,7 +178,8 @@ public class ReplicaStore : IStorageEngine
         while (true)
         {
             var (state, rows) = (_writer.State, _backend.Snapshot());
-            if (state.Gaps.Generation == _writer.State.Gaps.Generation) return new Snapshot(rows, state, _writer.Changes);
+            if (state.Gaps.Generation == _writer.State.Gaps.Generation)
+                return new Snapshot(rows, state, _writer.Changes);
             rows.Dispose();
         }
     }

@@ -60,7 +60,8 @@ internal static class Courses
         ["BucketsShareOneLimit"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodCoordinators),
         ["StopsUnannounced"] = new(Rule.Available, StopCourses.Options, StopCourses.StopBesideDeadMember),
         ["FoundingsShareCalls"] = new(
-            Rule.RecoveryHolds, Three with { Grace = TimeSpan.FromSeconds(4) }, AbandonedRecovery.StrayIntoRunningCluster),
+            Rule.RecoveryHolds, Three with { Grace = TimeSpan.FromSeconds(4) },
+            AbandonedRecovery.StrayIntoRunningCluster),
         ["BothPlansWin"] = new(Rule.Convergence, Five, CommitRivalPlans),
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
         ["BucketsInUseFenced"] = new(Rule.Available, FenceCourses.Options, FenceCourses.MergeIntoBucketInUse),

@@ -148,7 +148,8 @@ public sealed class TransferTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
     public async Task A_refill_from_nobody_closes_no_gap_once_the_node_has_another_ring()
     {
         await _engine.MarkAsOldCopyAsync();
-        var alone = ClusterState.Empty.With(RingVersion.Founding(HashRing.Founding([Given.N1], 1, replicas: 3))).With(_self);
+        var alone =
+            ClusterState.Empty.With(RingVersion.Founding(HashRing.Founding([Given.N1], 1, replicas: 3))).With(_self);
         Start(new ClusterView(Given.N1, alone, []));
 
         Respond(View().State);

@@ -16,7 +16,9 @@ public sealed class DisasterModelTests
 
     private static readonly ClusterState Founded = ModelNode.Founded(FeatureLevel.V090, Founding, Nodes);
 
-    /// <summary>Every interleaving of gossip, calls, answers and refills, after a and b have lost their volumes.</summary>
+    /// <summary>
+    /// Every interleaving of gossip, calls, answers and refills, after a and b have lost their volumes.
+    /// </summary>
     [Theory]
     [InlineData(true, true, false)]
     [InlineData(false, true, true)]
@@ -33,7 +35,8 @@ public sealed class DisasterModelTests
 
         var worlds = ModelNode.Search(start, world => Steps(world, records));
 
-        Assert.Equal(becomesOld, worlds.Any(world => world.Any(node => volume.Receive(node.Id, node.State).Store.IsOld)));
+        Assert.Equal(
+            becomesOld, worlds.Any(world => world.Any(node => volume.Receive(node.Id, node.State).Store.IsOld)));
 
         // The gap of a crash raises no flag.
         ModelNode Replaced(NodeId id) => flags
@@ -92,7 +95,9 @@ public sealed class DisasterModelTests
         Assert.False(PossibleLoss.Stands(Boot(PossibleLoss.Accept(met), met)));
     }
 
-    /// <summary>Every interleaving of gossip, rounds and restarts, after c has started on a disk of an abandoned recovery.</summary>
+    /// <summary>
+    /// Every interleaving of gossip, rounds and restarts, after c has started on a disk of an abandoned recovery.
+    /// </summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -109,7 +114,8 @@ public sealed class DisasterModelTests
     public void One_old_disk_among_recovered_members_becomes_old_and_condemns_none()
     {
         var (old, recovered) = (After(Founded, calls: 1), Abandoned(wasRestore: true));
-        ImmutableArray<ModelNode> start = [Running(Nodes[0], old), Running(Nodes[1], recovered), Running(Nodes[2], recovered)];
+        ImmutableArray<ModelNode> start =
+            [Running(Nodes[0], old), Running(Nodes[1], recovered), Running(Nodes[2], recovered)];
 
         Assert.All(ModelNode.Search(start, Meetings), world =>
         {
@@ -123,11 +129,13 @@ public sealed class DisasterModelTests
     {
         var empty = ModelNode.Founded(FeatureLevel.V090, Founding + 1, Nodes);
         var copy = ModelNode.Boot(Nodes[2], Founded, ModelNode.MarkedCopy).Receive(Nodes[1], Founded);
-        var begun = wasRestore ? empty.With(new RollCalls(empty).BeginRestore(Founding + 1, ModelNode.NowMs)) : copy.BeginCall().State;
+        var restored = empty.With(new RollCalls(empty).BeginRestore(Founding + 1, ModelNode.NowMs));
+        var begun = wasRestore ? restored : copy.BeginCall().State;
         return After(begun, RollStamp.MaxLag);
     }
 
-    private static ModelNode Running(NodeId id, ClusterState state) => ModelNode.Boot(id, state, ModelNode.Intact, rounds: 1);
+    private static ModelNode Running(NodeId id, ClusterState state) =>
+        ModelNode.Boot(id, state, ModelNode.Intact, rounds: 1);
 
     private static IEnumerable<ImmutableArray<ModelNode>> Meetings(ImmutableArray<ModelNode> world)
     {
@@ -140,7 +148,8 @@ public sealed class DisasterModelTests
     }
 
     private static ClusterState Boot(ClusterState state, ClusterState saved) => Nodes.Aggregate(state, (all, node) =>
-        ModelNode.Boot(node, saved, saved.Members.IsEmpty ? ModelNode.Blank : ModelNode.Intact).Change(all).Report().State);
+        ModelNode.Boot(node, saved, saved.Members.IsEmpty ? ModelNode.Blank : ModelNode.Intact)
+            .Change(all).Report().State);
 
     private static IEnumerable<(ClusterState Copy, ClusterState Original, int Since)> Forks() =>
         from before in Enumerable.Range(0, 5)
@@ -159,7 +168,8 @@ public sealed class DisasterModelTests
                 var filled = seesLoss ? reported.Change(PossibleLoss.Record(reported.State, "fill")) : reported;
                 yield return world.SetItem(i, filled.Refill());
             }
-            foreach (var peer in world.RemoveAt(i)) yield return world.SetItem(i, node.Change(node.State.With(peer.State.Entries)));
+            foreach (var peer in world.RemoveAt(i))
+                yield return world.SetItem(i, node.Change(node.State.With(peer.State.Entries)));
             yield return world.SetItem(i, reported);
             yield return world.SetItem(i, reported.AnswerCall());
             yield return world.SetItem(i, reported.BeginCall());

@@ -36,28 +36,33 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     public ClusterState? SetAsideWith { get; init; }
 
     /// <summary>What tells two nodes of a search apart.</summary>
-    public object Key => (State.Entries.Hash, State.Ring.Epoch, Facts.Gaps.IsEmpty, Store.Answers.Last, Store.Answers.IsTrusted,
-        Store with { Answers = AnswerLog.Empty, Saved = ClusterState.Empty },
-        Recovery.HasEnrolled, Recovery.ServedRounds, string.Concat(Recovery.Met), string.Concat(Recovery.Dispute.Recovered));
+    public object Key => (
+        State.Entries.Hash, State.Ring.Epoch, Facts.Gaps.IsEmpty, Store.Answers.Last, Store.Answers.IsTrusted,
+        Store with { Answers = AnswerLog.Empty, Saved = ClusterState.Empty }, Recovery.HasEnrolled,
+        Recovery.ServedRounds, string.Concat(Recovery.Met), string.Concat(Recovery.Dispute.Recovered));
 
     // Null: no write of a rollback has ended since the last report.
     private bool? HasWrittenRollback { get; init; }
 
     /// <param name="rounds">In place of each wait of several rounds, so that a search stays small.</param>
     public static ModelNode Boot(
-        NodeId id, ClusterState saved, StoreFacts facts, AnswerLog? answers = null, int rounds = RecoveryRounds.DefaultSettleRounds)
+        NodeId id, ClusterState saved, StoreFacts facts, AnswerLog? answers = null,
+        int rounds = RecoveryRounds.DefaultSettleRounds)
     {
-        var store = StoreLifecycle.Open(id, Site, saved, answers ?? AnswerLog.Empty, facts) with { EmptyRounds = rounds };
+        var store =
+            StoreLifecycle.Open(id, Site, saved, answers ?? AnswerLog.Empty, facts) with { EmptyRounds = rounds };
         var node = new ModelNode(store.Saved.With(MemberOf(id)), store, new(id) { SettleRounds = rounds }, facts);
         return node.On(new StoreEvent.Opened()).On(new StoreEvent.Adopting());
     }
 
     public static Member MemberOf(NodeId node) => new(node, new(node.Name, 1), 1, MemberStatus.Joining, "", 1);
 
-    public static ClusterState Founded(FeatureLevel level, long founding, params NodeId[] founders) => founders.Aggregate(
-        ClusterState.Empty.With(new ClusterHeader(level, founding))
-            .With(RingVersion.Founding(HashRing.Founding(founders, 2, replicas: 3))),
-        (state, node) => state.With(MemberOf(node)));
+    public static ClusterState Founded(FeatureLevel level, long founding, params NodeId[] founders)
+    {
+        var ring = RingVersion.Founding(HashRing.Founding(founders, 2, replicas: 3));
+        var founded = ClusterState.Empty.With(new ClusterHeader(level, founding)).With(ring);
+        return founders.Aggregate(founded, (state, node) => state.With(MemberOf(node)));
+    }
 
     /// <summary>The state after all members have answered some more roll calls.</summary>
     public static ClusterState After(ClusterState state, int calls)
@@ -86,10 +91,13 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
         }
     }
 
-    public static object KeyOf(ImmutableArray<ModelNode> world) => world.Aggregate((object)0, (key, node) => (key, node.Key));
+    public static object KeyOf(ImmutableArray<ModelNode> world) =>
+        world.Aggregate((object)0, (key, node) => (key, node.Key));
 
     public ModelNode Restart() =>
-        Boot(Id, State, Facts with { IsCopy = false }, Store.Answers, Recovery.SettleRounds) with { FailsWrites = FailsWrites };
+        Boot(Id, State, Facts with { IsCopy = false }, Store.Answers, Recovery.SettleRounds)
+            with
+        { FailsWrites = FailsWrites };
 
     public ModelNode MeetFormerLife() => On(new StoreEvent.FormerLifeMet()).On(new StoreEvent.Adopting());
 
@@ -131,7 +139,8 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     public ModelNode BeginCall()
     {
         var calls = new RollCalls(State);
-        var call = Store.LacksRollCalls(State) ? Store.FirstRollCall(State, NowMs) : calls.MayBegin ? calls.Begin() : null;
+        var call =
+            Store.LacksRollCalls(State) ? Store.FirstRollCall(State, NowMs) : calls.MayBegin ? calls.Begin() : null;
         return call is null ? this : Change(State.With(call));
     }
 
@@ -140,7 +149,8 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     {
         var calls = new RollCalls(State);
         if (calls.HasAnswered(Id) || !calls.MayAnswer(Id, isFull: false)) return this;
-        return On(new StoreEvent.Answered(Store.Answers.Add(calls.Stamp, commit: 1, layout: 1))).Change(Answer(State, Id));
+        var answers = Store.Answers.Add(calls.Stamp, commit: 1, layout: 1);
+        return On(new StoreEvent.Answered(answers)).Change(Answer(State, Id));
     }
 
     public ModelNode Refill() => this with { Facts = Facts with { Gaps = Facts.Gaps.Close(All.First, All.Last) } };

@@ -48,7 +48,8 @@ public sealed class StoreLifecycleTests
         ["recover"] => RingRecovery.Advance(
             RingRecovery.Enrol(state, state.RingMembers, ModelNode.NowMs), state.RingMembers.First(), _ => true),
         ["founding", var id] => state with { Header = state.Header with { FoundingId = long.Parse(id) } },
-        ["plan-join", var name] => Planned(Staging.Stage(state.With(ModelNode.MemberOf(new(name))), new(name), ChangeKind.Join, null)),
+        ["plan-join", var name] =>
+            Planned(Staging.Stage(state.With(ModelNode.MemberOf(new(name))), new(name), ChangeKind.Join, null)),
         ["epoch", var epoch] => state.With(state.Ring.At(long.Parse(epoch))),
         ["enrol", var name] => RingRecovery.Enrol(state, [new(name)], ModelNode.NowMs),
         ["accepted-loss"] => PossibleLoss.Accept(PossibleLoss.Record(state, "filled")),
@@ -67,7 +68,8 @@ public sealed class StoreLifecycleTests
     private string Happen(string[] words)
     {
         if (words is ["is"]) return Listed(Traits());
-        if (words is ["asks"]) return Listed(_node.Recovery.Awaited(_node.State, _ => false).Select(member => $"{member.Id}"));
+        if (words is ["asks"])
+            return Listed(_node.Recovery.Awaited(_node.State, _ => false).Select(member => $"{member.Id}"));
         if (words is ["says"]) return Listed(Statements());
         _node = After(_node with { Effects = [] }, words);
         return Listed(_node.Effects.Distinct().Select(effect => $"{effect}"));
@@ -109,7 +111,8 @@ public sealed class StoreLifecycleTests
         else if (!gaps.IsEmpty) yield return "refilling";
         if (store.IsEmpty(gaps)) yield return "empty";
         if (store.IsFreshCopy) yield return "fresh copy";
-        if (!_node.Recovery.Dispute.Recovered.IsEmpty) yield return $"refusing {string.Join(' ', _node.Recovery.Dispute.Recovered)}";
+        if (!_node.Recovery.Dispute.Recovered.IsEmpty)
+            yield return $"refusing {string.Join(' ', _node.Recovery.Dispute.Recovered)}";
         if (_node.Recovery.Dispute.HasEarlierMajority(_node.State, _ => false)) yield return "outvoted";
         if (store.IsOld) yield return "old";
         else if (!store.TakesRollCalls(gaps)) yield return "silent";
@@ -120,7 +123,8 @@ public sealed class StoreLifecycleTests
     {
         var state = _node.SetAsideWith ?? _node.State;
         if (state.Site.All(MarkKind.Copy).Any()) yield return "Copy";
-        if (new RollCalls(state).Stamp.Founding == ModelNode.NowMs && new RollCalls(state).Stamp != new RollCalls(_cluster).Stamp)
+        if (new RollCalls(state).Stamp.Founding == ModelNode.NowMs
+            && new RollCalls(state).Stamp != new RollCalls(_cluster).Stamp)
             yield return "first call";
         foreach (var tag in Enum.GetValues<EntryTag>().Except([EntryTag.RollCall, EntryTag.RollAnswer]))
         {

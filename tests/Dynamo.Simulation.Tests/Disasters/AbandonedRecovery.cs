@@ -9,16 +9,18 @@ using Dynamo.Tests.Checker;
 namespace Dynamo.Simulation.Tests.Disasters;
 
 /// <summary>
-/// An operator recovers a settled cluster as a stopgap, and then gives that up and puts all volumes back. The disks of the
-/// stopgap stay on the shelf, and some of them stray into the running cluster later.
+/// An operator recovers a settled cluster as a stopgap, and then gives that up and puts all volumes back. The disks of
+/// the stopgap stay on the shelf, and some of them stray into the running cluster later.
 /// </summary>
 internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopgap")
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
     private readonly DynamoAdmin _admin = cluster.Admin($"{name}-admin");
     private readonly DynamoClient _client = cluster.Client($"{name}-app", resendsPuts: false);
-    private readonly SimNode[] _members = [.. cluster.Members.Where(node => cluster.State.RingMembers.Contains(node.Id))];
-    private readonly Dictionary<SimNode, long> _setAside = cluster.Members.ToDictionary(node => node, node => node.Engine!.SetAside);
+    private readonly SimNode[] _members =
+        [.. cluster.Members.Where(node => cluster.State.RingMembers.Contains(node.Id))];
+    private readonly Dictionary<SimNode, long> _setAside =
+        cluster.Members.ToDictionary(node => node, node => node.Engine!.SetAside);
     private readonly Dictionary<SimNode, Action> _stopgapDisks = [];
     private readonly Dictionary<SimNode, Action> _detachedVolumes = [];
     private long _stopgapFounding;
@@ -64,8 +66,8 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
     {
         using var target = new MemoryTarget();
         var (contact, founding) = (_members[0].Address, StampOf(_members[0]).Founding);
-        var backup = !restores ? null : cluster.Run(
-            new ClusterBackup(_admin, contact, target, Timeout, isPartial: true, null, default).RunAsync(), DisasterSite.Limit);
+        var command = new ClusterBackup(_admin, contact, target, Timeout, isPartial: true, null, default);
+        var backup = restores ? cluster.Run(command.RunAsync(), DisasterSite.Limit) : null;
         var volumes = new Dictionary<SimNode, Action>();
         // Nodes that wait to join stay down, because they would carry the stopgap's state into the real cluster.
         SimNode[] bystanders = [.. cluster.Members.Except(_members)];
@@ -78,10 +80,12 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
         Wait(8);
         if (backup is not null)
         {
-            var restore = new ClusterRestore(_admin, contact, target, Timeout, merges: true, null, default) { Random = new(1) };
+            var restore =
+                new ClusterRestore(_admin, contact, target, Timeout, merges: true, null, default) { Random = new(1) };
             cluster.Finish(restore.RunAsync(backup.Name));
         }
-        Serve(until: () => _members.All(node => StampOf(node) is { Call: > RollStamp.MaxLag } stamp && stamp.Founding > founding));
+        Serve(until: () =>
+            _members.All(node => StampOf(node) is { Call: > RollStamp.MaxLag } stamp && stamp.Founding > founding));
         _stopgapFounding = StampOf(_members[0]).Founding;
         Swap(_members, node =>
         {
@@ -109,11 +113,13 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
     /// <summary>The other members have kept their history, and one of them says how to end the dispute.</summary>
     public IReadOnlyList<Violation> Judge()
     {
-        var (ledger, live) = (new DisasterLedger(cluster.World.Tally), _members.Except(_detachedVolumes.Keys).ToArray());
+        var (ledger, live) =
+            (new DisasterLedger(cluster.World.Tally), _members.Except(_detachedVolumes.Keys).ToArray());
         foreach (var node in live)
         {
             var isKept = StampOf(node).Founding != _stopgapFounding && node.Engine!.SetAside <= _setAside[node];
-            ledger.Demand(Rule.RecoveryHolds, isKept, $"a disk of an abandoned recovery made {node.Id} set its records aside");
+            ledger.Demand(
+                Rule.RecoveryHolds, isKept, $"a disk of an abandoned recovery made {node.Id} set its records aside");
         }
         var namesCure = live.SelectMany(WarningsOf).Any(DisasterOperator.IsDispute);
         ledger.Demand(Rule.RecoveryHolds, namesCure, "status does not name the disk of an abandoned recovery");
@@ -130,7 +136,8 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
     {
         for (var second = 0; !until(); second++, Wait(1))
         {
-            Assert.True(second < DisasterSite.Limit.TotalSeconds, $"seed {cluster.World.Seed}: the stopgap makes no roll calls");
+            Assert.True(second < DisasterSite.Limit.TotalSeconds,
+                $"seed {cluster.World.Seed}: the stopgap makes no roll calls");
             cluster.Finish(DynamoResult.OfAsync(PutAndDeleteAsync($"{name}{second}")));
             foreach (var node in _members.Where(node => WarningsOf(node).Any(DisasterLedger.ReportsLoss)))
             {

@@ -22,14 +22,16 @@ internal sealed class DisasterOperator(DisasterSite site)
     public string Status => string.Join(" | ", _cluster.Members.ToArray()
         .SelectMany(node => Run(_admin.StatusAsync(node.Address, Timeout)).Warnings).Distinct());
 
-    public static bool IsDispute(string warning) => warning.Contains("To follow the recovery", StringComparison.Ordinal);
+    public static bool IsDispute(string warning) =>
+        warning.Contains("To follow the recovery", StringComparison.Ordinal);
 
     /// <summary>Marks the stores of all nodes that refuse a recovery as copies, as their status says.</summary>
     /// <returns>Those nodes.</returns>
     public SimNode[] FollowDisputedRecovery()
     {
         SimNode[] refusing =
-            [.. _cluster.Members.ToArray().Where(node => Run(_admin.StatusAsync(node.Address, Timeout)).Warnings.Any(IsDispute))];
+            [.. _cluster.Members.ToArray().Where(
+                node => Run(_admin.StatusAsync(node.Address, Timeout)).Warnings.Any(IsDispute))];
         foreach (var node in refusing)
         {
             site.AllowRevivals(entry => site.Serves(node, entry.Key));
@@ -49,7 +51,8 @@ internal sealed class DisasterOperator(DisasterSite site)
         foreach (var node in nodes)
         {
             _cluster.Kill(node, losesTail: false);
-            node.Overrides += $"\ndynamo.cluster.founders = [{string.Join(", ", nodes.Select(founder => founder.Id))}]\n";
+            var founders = string.Join(", ", nodes.Select(founder => founder.Id));
+            node.Overrides += $"\ndynamo.cluster.founders = [{founders}]\n";
             _cluster.Start(node);
         }
     }

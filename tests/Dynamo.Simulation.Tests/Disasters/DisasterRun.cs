@@ -34,7 +34,8 @@ internal sealed partial class DisasterRun(DisasterSite site)
         var shape = world.Stream("shape");
         var options = DisasterSite.OptionsOf(shape.Next(3, 6), shape.Next(3) == 0, scenario.Storage);
         var (full, hasOneFounder) = (options.Shape, world.Stream("founders").Next(4) == 0);
-        if (hasOneFounder) options = options with { Shape = full with { Nodes = 1, Spares = full.Nodes - 1 + full.Spares } };
+        if (hasOneFounder)
+            options = options with { Shape = full with { Nodes = 1, Spares = full.Nodes - 1 + full.Spares } };
         using var cluster = new SimCluster(world, options);
         if (hasOneFounder) Grow(cluster, full.Nodes);
         var site = DisasterSite.Open(cluster);

@@ -30,7 +30,8 @@ internal sealed class FounderOperator(SimCluster cluster)
         SimNode[] joiners = [.. cluster.Nodes.Take(nodes).Skip(1)];
         foreach (var node in joiners) cluster.Start(node);
         cluster.World.RunFor(TimeSpan.FromSeconds(4));
-        foreach (var node in joiners) cluster.Finish(_admin.StageAsync(Node.Address, node.Id, ChangeKind.Join, null, Timeout));
+        foreach (var node in joiners)
+            cluster.Finish(_admin.StageAsync(Node.Address, node.Id, ChangeKind.Join, null, Timeout));
         var plan = cluster.Run(_admin.PlanAsync(Node.Address, Timeout), DisasterSite.Limit);
         cluster.Finish(_admin.SubmitAsync(Node.Address, plan, Timeout));
         Assert.True(cluster.World.RunUntil(

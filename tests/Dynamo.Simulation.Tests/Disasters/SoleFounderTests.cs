@@ -51,7 +51,8 @@ public sealed class SoleFounderTests
             cluster.Start(laggard);
             world.RunFor(TimeSpan.FromSeconds(8));
             // The founder itself answers for its new cluster until it has met the old one.
-            var reader = cluster.Client("reader", resendsPuts: false, change: options => options with { Contacts = [laggard.Address] });
+            var reader = cluster.Client(
+                "reader", resendsPuts: false, change: options => options with { Contacts = [laggard.Address] });
             world.Network.Cut("reader", founder.Node.Id.Name);
             founder.Node.Disk.Stall = TimeSpan.FromMilliseconds(400);
 
@@ -63,16 +64,19 @@ public sealed class SoleFounderTests
                 gets.Add(reader.TryGetAsync(keys[i % keys.Length]));
             }
 
-            Assert.DoesNotContain(cluster.Run(Task.WhenAll(gets), DisasterSite.Limit), get => get is { IsDone: true, Value.IsFound: false });
+            Assert.DoesNotContain(cluster.Run(Task.WhenAll(gets), DisasterSite.Limit), get =>
+                get is { IsDone: true, Value.IsFound: false });
             world.Network.Heal();
             cluster.Start(holder);
-            Assert.True(world.RunUntil(() => founder.Node.Engine is { Gaps.IsEmpty: true, Figures.Keys: 8 }, DisasterSite.Limit));
+            Assert.True(world.RunUntil(
+                () => founder.Node.Engine is { Gaps.IsEmpty: true, Figures.Keys: 8 }, DisasterSite.Limit));
             Assert.DoesNotContain("accept-losses", new DisasterOperator(new(cluster)).Status, StringComparison.Ordinal);
         });
 
     private static void Run(bool isVolatile, Action<SimCluster, FounderOperator> test) => OwnThread.Run(() =>
     {
-        var options = new SimOptions(Nodes: 1, Spares: 2, Partitions: 4) { IsVolatile = isVolatile, MoveRate = "16MiB" };
+        var options =
+            new SimOptions(Nodes: 1, Spares: 2, Partitions: 4) { IsVolatile = isVolatile, MoveRate = "16MiB" };
         using var cluster = new SimCluster(new SimWorld(1), options);
         cluster.World.RunFor(TimeSpan.FromSeconds(12));
         test(cluster, new(cluster));

@@ -9,14 +9,16 @@ public sealed class StrayDiskTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_majority_keeps_its_records_also_across_restarts(bool restores) => Run(nodes: 3, restores, (site, abandoned) =>
+    public void A_majority_keeps_its_records_also_across_restarts(bool restores) =>
+        Run(nodes: 3, restores, (site, abandoned) =>
     {
         var (live, stray) = (abandoned.Members[..2], abandoned.Members[2]);
         abandoned.Stray(stray);
         site.Wait(6);
         site.Work(2);
         Assert.Empty(abandoned.Judge());
-        Assert.Contains(abandoned.WarningsOf(stray), warning => warning.Contains("serves no requests", StringComparison.Ordinal));
+        Assert.Contains(
+            abandoned.WarningsOf(stray), warning => warning.Contains("serves no requests", StringComparison.Ordinal));
 
         // The first to start hears only the stray for a while.
         foreach (var node in live) site.Cluster.Kill(node, losesTail: false);
@@ -48,7 +50,8 @@ public sealed class StrayDiskTests
     });
 
     [Fact]
-    public void An_operator_can_make_the_majority_follow_the_recovery() => Run(nodes: 3, restores: true, (site, abandoned) =>
+    public void An_operator_can_make_the_majority_follow_the_recovery() =>
+        Run(nodes: 3, restores: true, (site, abandoned) =>
     {
         var (admin, stray) = (new DisasterOperator(site), abandoned.Members[2]);
         abandoned.Stray(stray);
@@ -64,9 +67,11 @@ public sealed class StrayDiskTests
     });
 
     private static void AssertAllReadable(DisasterSite site) =>
-        Assert.All(site.Look().Where(key => key.Entry.IsDeleteAcknowledged is null), key => Assert.True(key.IsReadable));
+        Assert.All(
+            site.Look().Where(key => key.Entry.IsDeleteAcknowledged is null), key => Assert.True(key.IsReadable));
 
-    private static void Run(int nodes, bool restores, Action<DisasterSite, AbandonedRecovery> test) => OwnThread.Run(() =>
+    private static void Run(int nodes, bool restores, Action<DisasterSite, AbandonedRecovery> test) =>
+        OwnThread.Run(() =>
     {
         using var cluster = new SimCluster(new SimWorld(1), DisasterSite.OptionsOf(nodes, hasSingle: false));
         var site = DisasterSite.Open(cluster);

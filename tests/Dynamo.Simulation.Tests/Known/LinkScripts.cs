@@ -50,8 +50,8 @@ internal static class LinkScripts
     }
 
     /// <summary>
-    /// A site deletes three keys, and is then started from copies that have none of their values. One delete has reached the
-    /// other site, one is in the copies, and one is in neither. Only the last may be undone.
+    /// A site deletes three keys, and is then started from copies that have none of their values. One delete has
+    /// reached the other site, one is in the copies, and one is in neither. Only the last may be undone.
     /// </summary>
     public static SimulationRun RollBackUnsentDelete()
     {
@@ -89,7 +89,8 @@ internal static class LinkScripts
             new SiteOperator(world, ledger, [east, west], new(1)).JudgeRevival(unsent, east);
             result = Simulation.Summary(world, history, ledger.Violations);
 
-            OperatedSite Operated(SimCluster cluster) => new(cluster.Name, cluster, new(cluster, new(1), Scenario.Usual, history));
+            OperatedSite Operated(SimCluster cluster) =>
+                new(cluster.Name, cluster, new(cluster, new(1), Scenario.Usual, history));
 
             void Delete(Links.LedgerKey key)
             {

@@ -24,7 +24,9 @@ internal sealed class LedgerKey(string bucket, int number)
     /// <summary>The site that was started from copies which have the key's value, as a record or a hint.</summary>
     public OperatedSite? InCopyOf { get; set; }
 
-    /// <summary>The site whose start from copies has destroyed the key's only tombstones, before they were sent.</summary>
+    /// <summary>
+    /// The site whose start from copies has destroyed the key's only tombstones, before they were sent.
+    /// </summary>
     public OperatedSite? DeleteRolledBackIn { get; set; }
 
     /// <summary>An undelete has had the key in its backup.</summary>

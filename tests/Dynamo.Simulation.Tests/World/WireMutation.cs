@@ -323,7 +323,9 @@ public enum WireMutation
     /// <summary>No node hears that the others have started from copies, so no recovery raises the ring's epoch.</summary>
     RecoveriesNotSpread,
 
-    /// <summary>The roll calls of a later founding count as calls of the first, so no majority is asked about them.</summary>
+    /// <summary>
+    /// The roll calls of a later founding count as calls of the first, so no majority is asked about them.
+    /// </summary>
     FoundingsShareCalls,
 
     /// <summary>While a node is being removed, reads of all keys are content with one replica.</summary>
