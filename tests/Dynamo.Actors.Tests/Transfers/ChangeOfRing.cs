@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Dynamo.Actors.Membership;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Tests.Support;
@@ -30,6 +31,7 @@ public sealed class Parent(Props child, IActorRef test) : UntypedActor
     protected override void OnReceive(object message)
     {
         if (Sender.Equals(_child)) test.Tell(message, _child);
+        else if (message is ChangeState) test.Forward(message);
         else _child.Forward(message);
     }
 }

@@ -69,10 +69,9 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
         var command = new ClusterBackup(_admin, contact, target, Timeout, isPartial: true, null, default);
         var backup = restores ? cluster.Run(command.RunAsync(), DisasterSite.Limit) : null;
         var volumes = new Dictionary<SimNode, Action>();
-        // Nodes that wait to join stay down, because they would carry the stopgap's state into the real cluster.
-        SimNode[] bystanders = [.. cluster.Members.Except(_members)];
-        foreach (var node in bystanders) cluster.Kill(node, losesTail: false);
-        Swap(_members, node =>
+        // Roll calls also wait for a node whose join was staged.
+        SimNode[] all = [.. cluster.Members];
+        Swap(all, node =>
         {
             volumes[node] = node.Disk.Copy(isMarked: false);
             (restores ? node.Disk.Wipe : node.Disk.Copy(isMarked: true))();
@@ -87,12 +86,11 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
         Serve(until: () =>
             _members.All(node => StampOf(node) is { Call: > RollStamp.MaxLag } stamp && stamp.Founding > founding));
         _stopgapFounding = StampOf(_members[0]).Founding;
-        Swap(_members, node =>
+        Swap(all, node =>
         {
             _stopgapDisks[node] = node.Disk.Copy(isMarked: false);
             volumes[node]();
         });
-        foreach (var node in bystanders) cluster.Start(node);
         Wait(6);
     }
 
