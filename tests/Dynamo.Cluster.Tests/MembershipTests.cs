@@ -37,7 +37,7 @@ public sealed class MembershipTests : IDisposable
         Assert.Contains("dynamo.bucket.n = 1", Generated());
         Assert.DoesNotContain("only founder", await DoneAsync("admin", "status"));
 
-        string Generated() => File.ReadAllText(Path.Combine(_dynamo.Folder, "n1.generated.conf"));
+        string Generated() => File.ReadAllText(Path.Combine(_dynamo.Folder, ".dynamo", "n1.generated.conf"));
     }
 
     [Fact]
