@@ -13,7 +13,7 @@ internal static class ReferencePage
         # CLI reference
 
         Generated from the commands' `--help` ([how](../../CONTRIBUTING.md#documentation)). For `dynamo-host`, see
-        [operations](../operate/operations.md#starting-a-cluster).
+        [operations](../operate/deployment.md#starting-a-cluster).
 
         With `--json`, a failed request's line on standard error is an object with its [code](../use/client.md#errors).
 

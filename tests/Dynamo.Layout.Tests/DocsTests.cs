@@ -62,9 +62,9 @@ public sealed partial class DocsTests
     }
 
     [Fact]
-    public void The_metrics_page_explains_every_alert()
+    public void The_monitoring_page_explains_every_alert()
     {
-        var page = File.ReadAllText(Repository.At("docs/reference/metrics.md"));
+        var page = File.ReadAllText(Repository.At("docs/operate/monitoring.md"));
         var alerts = File.ReadLines(Repository.At("ops/prometheus/alerts.yml")).SelectMany(line => line.Split("- alert: ").Skip(1));
         Assert.All(alerts, alert => Assert.Contains(alert, page, StringComparison.Ordinal));
     }
