@@ -20,7 +20,7 @@ internal sealed class Acceptor(SocketTransportSettings settings, ILoggingAdapter
     /// <exception cref="SocketException">The address is in use, is not this machine's, or is unknown.</exception>
     public async Task Bind()
     {
-        var addresses = await Addresses.Resolve(settings.Hostname, settings, CancellationToken.None);
+        var addresses = await ResolveOwnName();
         var socket = new Socket(addresses[0].AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         _socket = socket;
         if (addresses[0].Equals(IPAddress.IPv6Any)) socket.DualMode = !settings.EnforceIpFamily;
@@ -29,6 +29,22 @@ internal sealed class Acceptor(SocketTransportSettings settings, ILoggingAdapter
         Sockets.SetBuffers(socket, settings);
         socket.Bind(new IPEndPoint(addresses[0], settings.Port));
         socket.Listen(settings.Backlog);
+    }
+
+    // No signal ends a start, so it must end by itself. A resolver may need this long to get to its last server.
+    private async Task<IPAddress[]> ResolveOwnName()
+    {
+        const int limitSeconds = 30;
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(limitSeconds));
+        try
+        {
+            return await Addresses.Resolve(settings.Hostname, settings, limit.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            throw new SocketException(
+                (int)SocketError.TimedOut, $"no name server has resolved {settings.Hostname} within {limitSeconds} s");
+        }
     }
 
     /// <summary>Accepts connections as soon as there is a listener to hand them to.</summary>

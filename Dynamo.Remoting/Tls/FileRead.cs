@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 
 namespace Dynamo.Remoting;
@@ -6,34 +5,42 @@ namespace Dynamo.Remoting;
 /// <summary>One read of a whole file, on a thread of its own, because a network mount may never respond.</summary>
 internal sealed class FileRead
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
     private readonly string _path;
-    private readonly Thread _reader;
-    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private volatile bool _hasEnded;
     private byte[] _content = [];
     private ExceptionDispatchInfo? _failure;
 
-    public FileRead(string path)
+    private FileRead(string path) => _path = path;
+
+    public bool HasEnded => _hasEnded;
+
+    /// <summary>Starts a read, and waits for its end for at most the <see cref="Timeout"/>.</summary>
+    public static FileRead Attempt(string path)
     {
-        _path = path;
-        _reader = new Thread(Read) { Name = "dynamo-file", IsBackground = true };
-        _reader.Start();
+        var read = new FileRead(path);
+        var reader = new Thread(read.Run) { Name = "dynamo-file", IsBackground = true };
+        try
+        {
+            reader.Start();
+            reader.Join(Timeout);
+        }
+        catch (OutOfMemoryException)
+        {
+            // The process is at its limit of threads.
+            read.Run();
+        }
+        return read;
     }
 
-    public bool HasEnded => !_reader.IsAlive;
-
-    /// <summary>Waits until half a second after the start. Throws what the read has thrown.</summary>
-    /// <exception cref="TimeoutException">The read goes on.</exception>
-    public byte[] Await()
+    /// <summary>Call once the read has ended. Throws what the read has thrown.</summary>
+    public byte[] GetContent()
     {
-        var left = Timeout - Stopwatch.GetElapsedTime(_startedAt);
-        if (!_reader.Join(left > TimeSpan.Zero ? left : TimeSpan.Zero))
-            throw new TimeoutException($"reading {_path} has not ended after {Timeout.TotalMilliseconds} ms");
         _failure?.Throw();
         return _content;
     }
 
-    private void Read()
+    private void Run()
     {
         try
         {
@@ -43,5 +50,6 @@ internal sealed class FileRead
         {
             _failure = ExceptionDispatchInfo.Capture(e);
         }
+        _hasEnded = true;
     }
 }

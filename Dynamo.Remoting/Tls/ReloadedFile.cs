@@ -16,9 +16,8 @@ public sealed class ReloadedFile<T>
     private byte[] _loaded;
     private byte[]? _reported;
     private long _checkedAt;
-
-    // A read that has outlasted its timeout, or whose result has not been used yet.
-    private FileRead? _read;
+    private LateRead? _late;
+    private bool _isSlow;
 
     /// <summary>Loads the file, and throws if that fails.</summary>
     /// <param name="failed">Called once for each later content that cannot be loaded.</param>
@@ -45,27 +44,49 @@ public sealed class ReloadedFile<T>
     private void Reload()
     {
         _checkedAt = _time.GetTimestamp();
-        // A slow disk must not keep the old value for ever, so a late result counts. It may be outdated by now.
-        if (_read is { HasEnded: true }) Load(_read);
-        Load(_read ?? new FileRead(_path));
+        if (_late is { Read.HasEnded: true } ended)
+        {
+            // A slow disk must not keep the old value for ever, so a late result counts.
+            _late = null;
+            Load(ended.Read);
+        }
+        if (_late is { } hung && _time.GetElapsedTime(hung.Since) < hung.RetryAfter) return;
+        var read = FileRead.Attempt(_path);
+        if (!read.HasEnded)
+        {
+            NoteLate(read);
+            return;
+        }
+        _late = null;
+        _isSlow = false;
+        Load(read);
+    }
+
+    // Each hung read keeps its thread, so the pauses between them double.
+    private void NoteLate(FileRead read)
+    {
+        _late = new LateRead(read, _checkedAt, 2 * (_late?.RetryAfter ?? Interval));
+        if (!_isSlow) _failed(new TimeoutException($"reading {_path} takes over {FileRead.Timeout.TotalMilliseconds} ms"));
+        _isSlow = true;
     }
 
     private void Load(FileRead read)
     {
-        _read = null;
         byte[] content = [];
         try
         {
-            content = read.Await();
+            content = read.GetContent();
             if (!content.SequenceEqual(_loaded)) _value = _parse(new FileContent(_path, content));
             (_loaded, _reported) = (content, null);
         }
         catch (Exception e)
         {
-            if (e is TimeoutException) _read = read;
             // The next check tries again: a file that this one depends on may be replaced a moment later.
             if (_reported is null || !content.SequenceEqual(_reported)) _failed(e);
             _reported = content;
         }
     }
+
+    /// <summary>The latest read that has outlasted its timeout.</summary>
+    private sealed record LateRead(FileRead Read, long Since, TimeSpan RetryAfter);
 }

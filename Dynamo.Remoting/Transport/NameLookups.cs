@@ -17,11 +17,24 @@ internal sealed class NameLookups(Func<string, IPAddress[]> resolve)
         {
             if (!_inFlight.TryGetValue(host, out var lookup))
             {
-                lookup = Task.Factory.StartNew(
-                    () => Resolve(host), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                lookup = Start(host);
                 _inFlight[host] = lookup;
             }
             return lookup.WaitAsync(cancellation);
+        }
+    }
+
+    private Task<IPAddress[]> Start(string host)
+    {
+        try
+        {
+            return Task.Factory.StartNew(
+                () => Resolve(host), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+        catch (TaskSchedulerException)
+        {
+            // The process is at its limit of threads.
+            return Task.Run(() => Resolve(host));
         }
     }
 

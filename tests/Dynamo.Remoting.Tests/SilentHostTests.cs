@@ -40,7 +40,7 @@ public sealed class SilentHostTests : IDisposable
 
     // Opening a named pipe blocks until it has a writer.
     [LinuxFact]
-    public async Task A_file_whose_read_hangs_keeps_its_value_until_the_read_ends()
+    public async Task A_file_whose_read_hangs_keeps_its_value_until_it_is_replaced()
     {
         var (path, pipe) = (Path.Combine(_folder, "tokens"), Path.Combine(_folder, "pipe"));
         await File.WriteAllTextAsync(path, "old");
@@ -53,10 +53,12 @@ public sealed class SilentHostTests : IDisposable
         Assert.Equal(("old", "old"), await Task.Run(() => (file.Value, file.Value)).WaitAsync(Limit));
         Assert.IsType<TimeoutException>(Assert.Single(failures));
 
-        var writer = new FileStream(pipe, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         File.Delete(path);
         await File.WriteAllTextAsync(path, "new");
-        await writer.DisposeAsync();
         Assert.True(SpinWait.SpinUntil(() => file.Value == "new", Limit));
+
+        // The hung reads end, with an outdated content.
+        await new FileStream(pipe, FileMode.Open, FileAccess.Write, FileShare.ReadWrite).DisposeAsync();
+        Assert.Equal("new", file.Value);
     }
 }
