@@ -17,7 +17,8 @@ internal static class InstanceOverrides
         {
             var definitions = DefinitionsOf(unresolved, path.Split('.'));
             if (definitions is not [Substitution { IsOptional: false } variable, .., Scalar value]) continue;
-            if (value.Origin.File == variable.Origin.File) continue;
+            var mainFile = unresolved.Origin.File;
+            if (variable.Origin.File != mainFile || value.Origin.File == mainFile) continue;
             yield return PlainText.Of(
                 $"{value.Origin}: {path} overrides ${{{variable.Name}}} for every node that includes this file: "
                 + $"set {variable.Name}={value.Text} for the node that has this value today, and remove the line");

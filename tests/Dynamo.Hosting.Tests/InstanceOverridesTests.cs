@@ -33,6 +33,16 @@ public sealed class InstanceOverridesTests : IDisposable
     public void Other_lines_are_not(string machine) =>
         Assert.DoesNotContain(Load(machine).Warnings, text => text.Contains("overrides", StringComparison.Ordinal));
 
+    [Fact]
+    public void A_node_may_override_the_variable_of_a_file_that_it_includes()
+    {
+        _folder.Write("base.conf", "dynamo.node.name = ${NAME}");
+
+        var config = NodeConfig.Load(_folder.Write("n1.conf", "include \"base.conf\"\ndynamo.node.name = n1"));
+
+        Assert.Empty(config.Warnings);
+    }
+
     private NodeConfig Load(string machine)
     {
         _folder.Write("machine.conf", machine);
