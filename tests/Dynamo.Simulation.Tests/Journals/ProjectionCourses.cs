@@ -68,7 +68,8 @@ internal sealed class ProjectionCourses
         foreach (var away in (int[])[20, 40])
         {
             run.Pass(20);
-            course._order.CheckStall(away, JournalHealth.Of(course.Backend)?.Status == PersistenceHealthStatus.Degraded);
+            var health = run.Await(JournalHealth.CheckAsync(course.Backend, CancellationToken.None));
+            course._order.CheckStall(away, health?.Status == PersistenceHealthStatus.Degraded);
         }
         Assert.False(query.IsCompleted);
         return course.Violations;
