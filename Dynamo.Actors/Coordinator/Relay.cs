@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;

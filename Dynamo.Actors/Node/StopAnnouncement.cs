@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Dynamo.Actors.Membership;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 

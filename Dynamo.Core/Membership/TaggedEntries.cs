@@ -85,7 +85,7 @@ internal enum EntryTag
     /// <summary>Without a name: whether a credential without grants is refused.</summary>
     DefaultAccess = 31,
 
-    /// <summary>By node, a flag, from feature level 0.12.0 on: see <see cref="StopNotices"/>.</summary>
+    /// <summary>By node, a flag, from feature level 0.12.0 on: see <see cref="Gossip.StopNotices"/>.</summary>
     Stopping = 32,
 }
 

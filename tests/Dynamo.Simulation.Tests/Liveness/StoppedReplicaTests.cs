@@ -1,4 +1,4 @@
-using Dynamo.Core.Membership;
+using Dynamo.Core.Gossip;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
