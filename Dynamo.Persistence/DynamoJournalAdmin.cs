@@ -35,7 +35,7 @@ public sealed class DynamoJournalAdmin
     /// <param name="cancellation">No further id is begun.</param>
     /// <exception cref="ConfigurationException">
     /// The options must name the actors' snapshots: the default store is not one of this package, or it disagrees with
-    /// the journal's own bucket about an id. That id is then left as it is.
+    /// the journal's own bucket or another store about an id. That id is then left as it is.
     /// </exception>
     /// <exception cref="ArgumentException">The journal does not have the named id.</exception>
     public async Task<DynamoRepairReport> RepairAsync(DynamoRepairOptions options, CancellationToken cancellation = default)
@@ -110,20 +110,37 @@ public sealed class DynamoJournalAdmin
                 + $"or give the number of each id's latest snapshot in {nameof(DynamoRepairOptions.SnapshotSequenceNrOf)}");
         }
         var store = Backends.Of(_system).NamedIn(plugin);
-        if (namedPluginId is not null || store == _backend) return id => LatestSnapshotAsync(store, id);
-        return id => AgreedSnapshotAsync(store, pluginId, id);
+        if (namedPluginId is not null) return id => LatestSnapshotAsync(store, id);
+
+        // Every configuration has the package's own section, whether or not the application has set it up.
+        var others = SnapshotStoreSections.In(config)
+            .FindAll(other => other.PluginId != pluginId && other.PluginId != DynamoPersistence.SnapshotStoreId);
+        return id => AgreedSnapshotAsync(store, pluginId, others, id);
     }
 
-    // The default store may belong to another journal. Neither number is the safe one: the higher may be stale.
-    private async Task<long> AgreedSnapshotAsync(Backend defaultStore, string pluginId, string id)
+    // An actor may use any store. Where two disagree, neither number is the safe one: the higher may be stale.
+    private async Task<long> AgreedSnapshotAsync(
+        Backend defaultStore, string pluginId, List<(string PluginId, Config Section)> others, string id)
     {
         var inDefault = await LatestSnapshotAsync(defaultStore, id).ConfigureAwait(false);
-        var inOwn = await LatestSnapshotAsync(_backend, id).ConfigureAwait(false);
-        if (inDefault == inOwn) return inOwn;
-        throw new ConfigurationException(
+        var inOwn = await NumberInAsync(_backend).ConfigureAwait(false);
+        if (inOwn != inDefault) throw Disagreement($"the journal's bucket {_backend.Settings.Bucket}", inOwn);
+        foreach (var (otherId, section) in others)
+        {
+            var inOther = await NumberInAsync(Backends.Of(_system).NamedIn(section)).ConfigureAwait(false);
+            // The store of another journal's actors has no snapshot of this id.
+            if (inOther != 0 && inOther != inDefault) throw Disagreement($"the store '{otherId}'", inOther);
+        }
+        return inDefault;
+
+        Task<long> NumberInAsync(Backend store) =>
+            store == defaultStore ? Task.FromResult(inDefault) : LatestSnapshotAsync(store, id);
+
+        ConfigurationException Disagreement(string place, long number) => new(
             $"the repair cannot tell which snapshot '{id}' recovers from: the default store '{pluginId}' has "
-            + $"{Describe(inDefault)}, and the journal's bucket {_backend.Settings.Bucket} has {Describe(inOwn)}. "
-            + $"Set {nameof(DynamoRepairOptions.SnapshotPluginId)} to the snapshot store of this journal's actors");
+            + $"{Describe(inDefault)}, and {place} has {Describe(number)}. "
+            + $"Set {nameof(DynamoRepairOptions.SnapshotPluginId)} to this actor's snapshot store, and also "
+            + $"{nameof(DynamoRepairOptions.PersistenceId)} unless all actors of the journal use that store");
 
         static string Describe(long number) => number == 0 ? "none" : $"number {number}";
     }

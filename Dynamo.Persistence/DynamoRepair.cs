@@ -14,7 +14,7 @@ public sealed class DynamoRepairOptions
 
     /// <summary>
     /// The actors' snapshot store, which must be one of this package. Null: the default snapshot store, as long as it
-    /// agrees with the snapshots in the journal's own bucket.
+    /// agrees with the snapshots in the journal's own bucket and in the other configured stores.
     /// </summary>
     public string? SnapshotPluginId { get; init; }
 
