@@ -13,6 +13,7 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
     private static readonly ConditionalWeakTable<JsonSerializerOptions, DocumentCodec<T>> Codecs = [];
 
     private readonly JsonTypeInfo<T> _contract;
+    private readonly JsonTypeInfo<T> _readingContract;
     private readonly StateLayouts _layouts;
     private readonly ConcurrentDictionary<HashSet<Type>, DocumentCodec<T>> _variants =
         new(HashSet<Type>.CreateSetComparer());
@@ -22,13 +23,15 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
         var contracts = new DocumentContracts(JsonValues.WebOptions(given), typeof(DerivedAttribute));
         ModelCheck.Run(typeof(T), contracts);
         _contract = (JsonTypeInfo<T>)contracts.Options.GetTypeInfo(typeof(T));
+        _readingContract = (JsonTypeInfo<T>)CaseSensitiveNodes.ReadingOptions(contracts.Options).GetTypeInfo(typeof(T));
         _layouts = new StateLayouts(contracts.Options, comparedByJson: []);
     }
 
-    private DocumentCodec(JsonTypeInfo<T> contract, StateLayouts layouts)
+    private DocumentCodec(DocumentCodec<T> original, HashSet<Type> comparedByJson)
     {
-        _contract = contract;
-        _layouts = layouts;
+        _contract = original._contract;
+        _readingContract = original._readingContract;
+        _layouts = new StateLayouts(_contract.Options, comparedByJson);
     }
 
     public string ContentType => JsonValues.ContentType;
@@ -37,9 +40,8 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
     public static DocumentCodec<T> Of(JsonSerializerOptions options) =>
         Codecs.GetValue(options, static options => new DocumentCodec<T>(options));
 
-    /// <summary>A codec with the same contracts, whose writes compare these types only by their JSON.</summary>
-    public DocumentCodec<T> ComparingByJson(HashSet<Type> types) =>
-        _variants.GetOrAdd(types, _ => new(_contract, new StateLayouts(_contract.Options, types)));
+    /// <summary>A codec with the same contracts, whose writes accept equal JSON for these types.</summary>
+    public DocumentCodec<T> ComparingByJson(HashSet<Type> types) => _variants.GetOrAdd(types, _ => new(this, types));
 
     /// <exception cref="NotSupportedException">A read would not restore the value.</exception>
     public ReadOnlyMemory<byte> Encode(T value)
@@ -65,7 +67,7 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
         T? value;
         try
         {
-            value = JsonValues.Read(bytes.Span, _contract);
+            value = JsonValues.Read(bytes.Span, _readingContract);
         }
         // A model's constructor or setter may reject a stored value with any exception.
         catch (Exception e) when (e is not OutOfMemoryException)
@@ -75,7 +77,8 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
         return value ?? throw JsonValues.NullValue(typeof(T));
     }
 
-    private T Read(byte[] json) => JsonSerializer.Deserialize(json, _contract) ?? throw JsonValues.NullValue(typeof(T));
+    private T Read(byte[] json) =>
+        JsonSerializer.Deserialize(json, _readingContract) ?? throw JsonValues.NullValue(typeof(T));
 
     /// <returns>Null if a read of the JSON restores the value.</returns>
     private string? RefusalOf(T value, byte[] json)
@@ -99,6 +102,9 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
     {
         var later = JsonSerializer.SerializeToUtf8Bytes(value, _contract);
         if (later.AsSpan().SequenceEqual(json)) return null;
-        return StateComparer.Compare(Read(later), Read(json), _layouts);
+        var earlierCopy = Read(json);
+        var change = StateComparer.Compare(Read(later), earlierCopy, _layouts);
+        // A field that each read initializes anew, such as a Guid, differs without any change.
+        return StateComparer.AreEqual(Read(json), earlierCopy, _layouts) ? change : null;
     }
 }

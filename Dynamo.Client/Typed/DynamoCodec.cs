@@ -64,7 +64,7 @@ public static class DynamoCodec
     /// <param name="options">As in the other overload. <see cref="JsonSerializerOptions.Default"/> will do.</param>
     /// <param name="comparedByJson">
     /// Types whose JSON is all that must be stored, such as a package's value objects that cache their hashes. A write
-    /// compares their instances only by JSON, and so does not notice the loss of any other state in them. A type also
+    /// accepts an instance whose JSON comes back equal, and so does not notice the loss of other state. A type also
     /// stands for those that derive from it, and may be a generic definition.
     /// </param>
     [RequiresUnreferencedCode(ComparesFields)]

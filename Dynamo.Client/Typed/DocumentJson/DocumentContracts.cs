@@ -26,7 +26,6 @@ internal sealed class DocumentContracts
             IgnoreReadOnlyFields = false,
             TypeInfoResolver = new ReadOnlySetResolver(resolver).WithAddedModifier(Adjust),
         };
-        CaseSensitiveNodes.AddTo(Options);
         Options.MakeReadOnly();
     }
 

@@ -17,14 +17,22 @@ internal sealed class ReadOnlySetResolver(IJsonTypeInfoResolver inner) : IJsonTy
         if (!isSet || contract?.Kind != JsonTypeInfoKind.Enumerable) return contract;
         // The new contract could not read a set that has an $id, or refers to one.
         if (options.ReferenceHandler is { } handler && handler != ReferenceHandler.IgnoreCycles) return contract;
+        // Nor could it read a discriminator. The derived types have contracts of their own.
+        if (contract.PolymorphismOptions is not null) return contract;
 
         var create =
             typeof(ReadOnlySetResolver).GetMethod(nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!;
-        return (JsonTypeInfo?)create.MakeGenericMethod(type.GenericTypeArguments).Invoke(null, [options]);
+        return (JsonTypeInfo?)create.MakeGenericMethod(type.GenericTypeArguments).Invoke(null, [contract]);
     }
 
     // A converter would hide the elements from the check of the model.
-    private static JsonTypeInfo<IReadOnlySet<T>> Create<T>(JsonSerializerOptions options) =>
-        JsonMetadataServices.CreateImmutableEnumerableInfo<IReadOnlySet<T>, T>(
-            options, new JsonCollectionInfoValues<IReadOnlySet<T>>(), static elements => elements.ToHashSet());
+    private static JsonTypeInfo<IReadOnlySet<T>> Create<T>(JsonTypeInfo writeOnly)
+    {
+        var contract = JsonMetadataServices.CreateImmutableEnumerableInfo<IReadOnlySet<T>, T>(
+            writeOnly.Options, new(), static elements => elements.ToHashSet());
+        contract.NumberHandling = writeOnly.NumberHandling;
+        contract.OnSerializing = writeOnly.OnSerializing;
+        contract.OnSerialized = writeOnly.OnSerialized;
+        return contract;
+    }
 }

@@ -77,7 +77,14 @@ internal sealed class StateComparer
             if (original.Equals(copy)) return null;
             return IsCutText(original) ? StateDifference.CutText : StateDifference.OtherValue;
         }
-        if (layout.Kind == StateKind.Json) return DifferenceUnless(HaveEqualJson(original, copy));
+        if (!layout.IsComparedByJson) return CompareState(original, copy, layout);
+        // The JSON of equal states may differ, as with a derived member that follows the clock.
+        var isRestored = HaveEqualJson(original, copy) || CompareState(original, copy, layout) is null;
+        return isRestored ? null : StateDifference.OtherJson;
+    }
+
+    private StateDifference? CompareState(object original, object copy, StateLayout layout)
+    {
         if (layout.Kind == StateKind.Converted)
         {
             var isEqual = original.Equals(copy) || IsSameLocalMoment(original, copy) || HaveEqualJson(original, copy);
@@ -106,8 +113,7 @@ internal sealed class StateComparer
     {
         // Iterators and read-only wrappers cannot be deserialized, so their elements are read one by one.
         var isSequence = layout is { Kind: StateKind.Collection, Fields: [] } && json.ValueKind == JsonValueKind.Array;
-        if (isSequence && layout.EnumeratesInPart && !IsEmpty(original))
-            return StateDifference.NotEnumerated(layout.Type);
+        if (isSequence && layout.IsLookup && !IsEmpty(original)) return StateDifference.LookupKeys;
         object? copy;
         try
         {

@@ -4,10 +4,6 @@ namespace Dynamo.Client.Typed.DocumentJson;
 /// <param name="Reason">What a read does there, and the cure.</param>
 internal sealed record StateDifference(string Reason)
 {
-    private const string CompareByJson =
-        "If the JSON of a type is all that must be stored, name the type in the parameter comparedByJson of " +
-        "DynamoCodec.Document.";
-
     private const string UntypedCure =
         " This value is in a member of type object. If its JSON is all that must be stored, assign the result of " +
         "JsonSerializer.SerializeToElement to the member.";
@@ -24,12 +20,13 @@ internal sealed record StateDifference(string Reason)
 
     public static readonly StateDifference OfConvertedMember = new(
         "the converter of this member does not restore the value. Round the value before you assign it, or change " +
-        $"the converter. {CompareByJson}");
+        "the converter.");
 
     public static readonly StateDifference OfUnstoredField = new(
         "a read does not restore this field. If it must be stored, give it a property that has a setter and is " +
         "always written, or add a JsonConverter for its type. If it need not be stored, mark the field " +
-        $"[JsonIgnore]. {CompareByJson}");
+        "[JsonIgnore]. If the JSON of a type is all that must be stored, name the type in the parameter " +
+        "comparedByJson of DynamoCodec.Document.");
 
     public static readonly StateDifference OfCollectionField = new(
         "a collection is stored as its elements alone. Make it a property of another type, which holds this state, " +
@@ -45,6 +42,13 @@ internal sealed record StateDifference(string Reason)
     public static readonly StateDifference OtherKey = new(
         "a read does not restore this key. Remove the options' DictionaryKeyPolicy, or use a key that is equal to " +
         "its copy.");
+
+    public static readonly StateDifference OtherJson = new(
+        "a read changes both the JSON and the fields of this value. Look for an omitted member with an initializer, " +
+        "a setter that changes its value, a member that follows the clock, or a local time that summer time skips.");
+
+    public static readonly StateDifference LookupKeys = new(
+        "the JSON of a lookup lacks its keys. Copy it into a dictionary.");
 
     public static readonly StateDifference OtherSubscribers = new(
         "a read drops or repeats the model's own subscription to this event. Let a read subscribe exactly once, for " +
@@ -62,9 +66,6 @@ internal sealed record StateDifference(string Reason)
     public static StateDifference OtherType(Type original, Type copy) => new(
         $"a read turns this {TypeNames.Of(original)} into {TypeNames.Of(copy)}. Declare the member with its own type, " +
         "add [JsonDerivedType] with a discriminator to the base type, or add a JsonConverter.");
-
-    public static StateDifference NotEnumerated(Type collection) => new(
-        $"the JSON of a {TypeNames.Of(collection)} lacks its keys or their values. Copy it into a dictionary.");
 
     public static StateDifference Unreadable(Type type, Exception cause) =>
         new($"a {TypeNames.Of(type)} cannot be read from its JSON: {cause.Message}");

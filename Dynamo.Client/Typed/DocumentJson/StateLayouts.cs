@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Collections.Concurrent;
-using System.Collections.Specialized;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -16,9 +15,6 @@ internal enum StateKind
 
     /// <summary>Wherever the type's converter finds it.</summary>
     Converted,
-
-    /// <summary>In the JSON alone, as the application has declared.</summary>
-    Json,
 
     /// <summary>In fields.</summary>
     Fields,
@@ -37,12 +33,12 @@ internal enum StateKind
 /// <param name="Events">The fields that hold the subscribers of events.</param>
 internal sealed record StateLayout(Type Type, StateKind Kind, StateField[] Fields, StateField[] Events)
 {
-    /// <summary>Whether a collection of the framework enumerates only its values, or only its keys.</summary>
-    public bool EnumeratesInPart { get; } = StateLayouts.IsFramework(Type)
-        && (Type.IsAssignableTo(typeof(NameObjectCollectionBase)) || Array.Exists(Type.GetInterfaces(), IsGroup));
+    /// <summary>Whether the application has declared that equal JSON is enough, whatever else differs.</summary>
+    public bool IsComparedByJson { get; init; }
 
-    private static bool IsGroup(Type type) =>
-        type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IGrouping<,>);
+    /// <summary>Whether this is a lookup of the framework, whose JSON lacks its keys.</summary>
+    public bool IsLookup { get; } = StateLayouts.IsFramework(Type) && Array.Exists(
+        Type.GetInterfaces(), type => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ILookup<,>));
 }
 
 /// <param name="Info">The field.</param>
@@ -52,7 +48,7 @@ internal sealed record StateField(FieldInfo Info, string Name, StateDifference D
 
 /// <summary>Finds and caches the <see cref="StateLayout"/> of each type under one set of serializer options.</summary>
 /// <param name="options">The codec's options.</param>
-/// <param name="comparedByJson">The types that the application has named for <see cref="StateKind.Json"/>.</param>
+/// <param name="comparedByJson">The types for which the application has declared that equal JSON is enough.</param>
 internal sealed class StateLayouts(JsonSerializerOptions options, HashSet<Type> comparedByJson)
 {
     private const BindingFlags Declared =
@@ -69,7 +65,10 @@ internal sealed class StateLayouts(JsonSerializerOptions options, HashSet<Type> 
             || prefix.StartsWith("Microsoft.FSharp.", StringComparison.Ordinal);
     }
 
-    public StateLayout Of(Type type) => _layouts.GetOrAdd(type, static (type, layouts) => layouts.Create(type), this);
+    public StateLayout Of(Type type) => _layouts.GetOrAdd(
+        type,
+        static (type, layouts) => layouts.Create(type) with { IsComparedByJson = layouts.IsComparedByJson(type) },
+        this);
 
     // All instance fields that are not ignored, each with the auto-property that it backs.
     private static IEnumerable<(FieldInfo Field, PropertyInfo? Property)> FieldsOf(Type type)
@@ -113,6 +112,18 @@ internal sealed class StateLayouts(JsonSerializerOptions options, HashSet<Type> 
         return member.CustomConverter is null ? StateDifference.OfStoredMember : StateDifference.OfConvertedMember;
     }
 
+    private static StateKind KindOf(Type type, JsonTypeInfo? contract)
+    {
+        if (type.IsPrimitive || type.IsEnum || type == typeof(string) || type == typeof(Pointer)) return StateKind.Primitive;
+        // The serializer's converter for a multidimensional array only throws.
+        if (type is { IsArray: true, IsSZArray: false }) return StateKind.Collection;
+        if (contract?.Kind == JsonTypeInfoKind.None) return StateKind.Converted;
+        if (type.IsAssignableTo(typeof(IEnumerable))) return StateKind.Collection;
+
+        var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : null;
+        return definition == typeof(Memory<>) || definition == typeof(ReadOnlyMemory<>) ? StateKind.Memory : StateKind.Fields;
+    }
+
     private StateLayout Create(Type type)
     {
         var contract = ContractOf(type);
@@ -140,19 +151,6 @@ internal sealed class StateLayouts(JsonSerializerOptions options, HashSet<Type> 
             }
         }
         return new StateLayout(type, kind, [.. fields], [.. events]);
-    }
-
-    private StateKind KindOf(Type type, JsonTypeInfo? contract)
-    {
-        if (type.IsPrimitive || type.IsEnum || type == typeof(string) || type == typeof(Pointer)) return StateKind.Primitive;
-        if (IsComparedByJson(type)) return StateKind.Json;
-        // The serializer's converter for a multidimensional array only throws.
-        if (type is { IsArray: true, IsSZArray: false }) return StateKind.Collection;
-        if (contract?.Kind == JsonTypeInfoKind.None) return StateKind.Converted;
-        if (type.IsAssignableTo(typeof(IEnumerable))) return StateKind.Collection;
-
-        var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : null;
-        return definition == typeof(Memory<>) || definition == typeof(ReadOnlyMemory<>) ? StateKind.Memory : StateKind.Fields;
     }
 
     private bool IsComparedByJson(Type type)

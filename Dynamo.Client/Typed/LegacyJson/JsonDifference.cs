@@ -13,14 +13,20 @@ internal static class JsonDifference
     /// <param name="again">The JSON of the value, written last. What differs there is unstable, and skipped.</param>
     /// <param name="stored">
     /// The JSON that the copy was read from, which may have more members; undefined if it is not known. What differs
-    /// from it has changed since, as in an object that another thread uses, and is skipped too.
+    /// from it has changed since, as in an object that another thread uses, and is skipped too. The copy of
+    /// an array whose length has changed is compared with this JSON instead.
     /// </param>
     /// <returns>The path to the first difference, or null.</returns>
     public static string? Find(JsonElement value, JsonElement copy, JsonElement again, JsonElement stored = default)
     {
         if (JsonElement.DeepEquals(value, copy) || IsReference(value) || IsReference(copy)) return null;
         if (IsReference(stored)) stored = default;
-        if (HasChanged(value, stored)) return null;
+        if (HasChanged(value, stored))
+        {
+            // The written elements may be gone, as those of a sequence that can be read only once. Their JSON is not.
+            var areArrays = stored.ValueKind == JsonValueKind.Array && value.ValueKind == JsonValueKind.Array;
+            return areArrays && HasUnstoredValue(copy, stored) ? "" : null;
+        }
         var haveOneKind = value.ValueKind == copy.ValueKind && value.ValueKind == again.ValueKind;
         if (haveOneKind && value.ValueKind == JsonValueKind.Object) return FindInObject(value, copy, again, stored);
         if (haveOneKind && value.ValueKind == JsonValueKind.Array) return FindInArray(value, copy, again, stored);
@@ -38,6 +44,23 @@ internal static class JsonDifference
         if (stored.ValueKind == JsonValueKind.Array) return stored.GetArrayLength() != value.GetArrayLength();
         return stored.ValueKind != JsonValueKind.Object && !JsonElement.DeepEquals(value, stored);
     }
+
+    private static bool HasUnstoredValue(JsonElement copy, JsonElement stored)
+    {
+        var storedCounts = LeavesOf(stored, "").CountBy(leaf => leaf).ToDictionary();
+        var copyCounts = LeavesOf(copy, "").CountBy(leaf => leaf);
+        return copyCounts.Any(leaf => leaf.Value > storedCounts.GetValueOrDefault(leaf.Key));
+    }
+
+    // Each number, string and boolean, with its path but no index. Null is left out: it stands for any object member.
+    private static IEnumerable<string> LeavesOf(JsonElement json, string path) => json.ValueKind switch
+    {
+        JsonValueKind.Object when !IsReference(json) =>
+            FieldsOf(json).SelectMany(field => LeavesOf(field.Value, $"{path}.{field.Key}")),
+        JsonValueKind.Array => json.EnumerateArray().SelectMany(element => LeavesOf(element, path)),
+        JsonValueKind.Object or JsonValueKind.Null => [],
+        _ => [$"{path}={json.GetRawText()}"],
+    };
 
     private static string? FindInObject(JsonElement value, JsonElement copy, JsonElement again, JsonElement stored)
     {

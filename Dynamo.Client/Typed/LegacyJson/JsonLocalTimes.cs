@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Dynamo.Client.Typed.LegacyJson;
 
@@ -7,18 +8,19 @@ namespace Dynamo.Client.Typed.LegacyJson;
 /// Writes times for a comparison, so that local times of the same moment are equal. A time in the hour that summer time
 /// skips is read as the same moment in the next hour.
 /// </summary>
-/// <param name="converter">The converter that the application's options have for times.</param>
-internal sealed class JsonLocalTimes(JsonConverter<DateTime> converter) : JsonConverter<DateTime>
+internal sealed class JsonLocalTimes : JsonConverter<DateTime>
 {
+    private static readonly JsonConverter<DateTime> BuiltIn = JsonMetadataServices.DateTimeConverter;
+
     public static DateTime Normalize(DateTime time) =>
         time.Kind == DateTimeKind.Local ? time.ToUniversalTime().ToLocalTime() : time;
 
     public override DateTime Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        converter.Read(ref reader, typeToConvert, options);
+        BuiltIn.Read(ref reader, typeToConvert, options);
 
     public override void Write(Utf8JsonWriter writer, DateTime value, JsonSerializerOptions options) =>
-        converter.Write(writer, Normalize(value), options);
+        BuiltIn.Write(writer, Normalize(value), options);
 
     public override void WriteAsPropertyName(Utf8JsonWriter writer, DateTime value, JsonSerializerOptions options) =>
-        converter.WriteAsPropertyName(writer, Normalize(value), options);
+        BuiltIn.WriteAsPropertyName(writer, Normalize(value), options);
 }

@@ -18,7 +18,7 @@ internal sealed class JsonShapes
         Plain.MakeReadOnly();
         Reading = Modified(JsonSetters.AddTo);
         ReadingWithoutCallbacks = Modified(AddSettersWithoutCallback);
-        Comparing = Modified(PrepareForComparison, AddComparingConverters);
+        Comparing = Modified(PrepareForComparison, new UntypedConverter(), new JsonLocalTimes());
     }
 
     /// <summary>The application's options, with a contract for every type.</summary>
@@ -44,10 +44,10 @@ internal sealed class JsonShapes
     private static void PrepareForComparison(JsonTypeInfo contract, JsonShape shape)
     {
         RemoveUnreadMembers(contract, shape);
-        // A member's own converter takes the place of the one in the options.
+        // A converter of the application takes the place of JsonLocalTimes.
         foreach (var property in contract.Properties)
         {
-            if (property is not { CustomConverter: not null, Get: { } get }) continue;
+            if (property.Get is not { } get) continue;
             if (property.PropertyType != typeof(DateTime) && property.PropertyType != typeof(DateTime?)) continue;
             property.Get = owner => get(owner) is DateTime time ? JsonLocalTimes.Normalize(time) : null;
         }
@@ -70,15 +70,7 @@ internal sealed class JsonShapes
             : new JsonShape(contract, this);
     }
 
-    private void AddComparingConverters(IList<JsonConverter> converters)
-    {
-        converters.Add(new UntypedConverter());
-        if (Plain.GetTypeInfo(typeof(DateTime)).Converter is JsonConverter<DateTime> ofTimes)
-            converters.Insert(0, new JsonLocalTimes(ofTimes));
-    }
-
-    private JsonSerializerOptions Modified(
-        Action<JsonTypeInfo, JsonShape> modify, Action<IList<JsonConverter>>? addConverters = null)
+    private JsonSerializerOptions Modified(Action<JsonTypeInfo, JsonShape> modify, params JsonConverter[] converters)
     {
         var resolver = Plain.TypeInfoResolver!.WithAddedModifier(contract =>
         {
@@ -86,7 +78,8 @@ internal sealed class JsonShapes
             if (contract is { Kind: JsonTypeInfoKind.Object, ElementType: null }) modify(contract, Of(contract.Type));
         });
         var options = new JsonSerializerOptions(Plain) { TypeInfoResolver = resolver };
-        addConverters?.Invoke(options.Converters);
+        // They come after those of the application, which therefore win.
+        foreach (var converter in converters) options.Converters.Add(converter);
         options.MakeReadOnly();
         return options;
     }

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Dynamo.Client.Typed;
 
 namespace Dynamo.Client.Tests.Codecs;
@@ -69,6 +70,30 @@ public sealed class DocumentCollectionTests
         var options = new JsonSerializerOptions { ReferenceHandler = ReferenceHandler.Preserve };
 
         Assert.Throws<NotSupportedException>(() => DynamoCodec.Document<IReadOnlySet<string>>(options));
+    }
+
+    [Theory]
+    [InlineData(JsonNumberHandling.AllowNamedFloatingPointLiterals, double.NaN, """["NaN"]""")]
+    [InlineData(JsonNumberHandling.WriteAsString, 1, """["1"]""")]
+    public void A_read_only_set_follows_the_number_handling(JsonNumberHandling handling, double number, string json)
+    {
+        var codec = DynamoCodec.Document<IReadOnlySet<double>>(new JsonSerializerOptions { NumberHandling = handling });
+
+        Assert.Equal(json, Encoding.UTF8.GetString(codec.Encode(new HashSet<double> { number }).Span));
+    }
+
+    [Fact]
+    public void A_read_only_set_keeps_the_discriminator_that_a_resolver_gives_it()
+    {
+        var resolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(contract =>
+        {
+            if (contract.Type != typeof(IReadOnlySet<int>)) return;
+            contract.PolymorphismOptions = new() { DerivedTypes = { new(typeof(HashSet<int>), "hash") } };
+        });
+        var codec = DynamoCodec.Document<IReadOnlySet<int>>(new JsonSerializerOptions { TypeInfoResolver = resolver });
+        var stored = """{"$type":"hash","$values":[3,1]}"""u8.ToArray();
+
+        Assert.Equal(stored, codec.Encode(codec.Decode(stored)).ToArray());
     }
 
     [Fact]

@@ -1,4 +1,4 @@
-using System.Collections.Specialized;
+using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Dynamo.Client.Typed;
@@ -78,12 +78,36 @@ public sealed class DocumentCureTests
     }
 
     [Fact]
-    public void An_object_member_does_not_drop_what_a_collection_does_not_enumerate()
+    public void A_named_type_may_have_a_member_that_follows_the_clock()
     {
-        object[] values = [Sales, Sales.First(), Sales.ToList(), new NameValueCollection { ["city"] = "Oslo" }];
+        var codec = DynamoCodec.Document<Timer>(JsonSerializerOptions.Default, comparedByJson: [typeof(Timer)]);
 
-        Assert.All(values, value => AssertCure("dictionary", RefusalOf(new Box<object>(value))));
-        AssertCure("dictionary", RefusalOf(new Box<IEnumerable<object>>(Sales)));
+        Assert.Equal(new(7), codec.Decode(codec.Encode(new(7))));
+    }
+
+    [Fact]
+    public void The_loss_in_a_member_s_converter_is_not_advised_to_be_compared_by_json() =>
+        Assert.DoesNotContain("comparedByJson", RefusalOf(new Stamped(new Moment(1500))), StringComparison.Ordinal);
+
+    [Fact]
+    public void An_object_member_does_not_drop_the_keys_of_a_lookup()
+    {
+        AssertCure("dictionary", RefusalOf(new Box<object>(Sales)));
+        AssertCure("dictionary", RefusalOf(new Dictionary<string, object> { ["sales"] = Sales }));
+    }
+
+    [Fact]
+    public void A_group_in_an_object_member_is_stored_as_its_elements()
+    {
+        var codec = DynamoCodec.Document<Box<object>>();
+        var joined = Enumerable.Range(1, 2).GroupJoin([1, 1, 2], key => key, key => key, (_, matches) => matches);
+        var byCity = Sales.ToDictionary(group => group.Key, group => (object)group);
+
+        Assert.Equal("[5]", Stored(Sales["Oslo"]));
+        Assert.Equal("[[1,1],[2]]", Stored(joined.ToList()));
+        Assert.Equal("""{"Oslo":[5],"Rome":[7]}""", Stored(byCity));
+
+        string? Stored(object value) => codec.Decode(codec.Encode(new(value))).Item.ToString();
     }
 
     [Fact]
@@ -141,6 +165,12 @@ public sealed class DocumentCureTests
     {
         [Derived]
         public int Total { get; } = 10 * Count;
+    }
+
+    private sealed record Timer(long Start)
+    {
+        [Derived]
+        public long Elapsed => Stopwatch.GetTimestamp() - Start;
     }
 
     private sealed record Stamped([property: JsonConverter(typeof(SecondsConverter))] Moment At);

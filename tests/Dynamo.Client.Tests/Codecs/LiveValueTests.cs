@@ -71,6 +71,29 @@ public sealed class LiveValueTests
         Assert.DoesNotContain("changed during the write", refusal.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_field_that_each_read_initializes_anew_is_no_change()
+    {
+        var refusal = Assert.Throws<NotSupportedException>(() => DynamoCodec.Document<Traced>().Encode(new()));
+
+        Assert.StartsWith("the write would lose Traced._trace", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_sequence_that_can_be_read_only_once_hides_no_loss()
+    {
+        var options = new JsonSerializerOptions { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
+        var codec = DynamoCodec.WebJson<IEnumerable<Stats>>(options);
+
+        Assert.Equal(2, codec.Decode(codec.Encode(Drain(new([Stats.ChangedBy(null), new()])))).Count());
+        Assert.Throws<NotSupportedException>(() => codec.Encode(Drain(new([new(), new() { IsOn = false }]))));
+
+        static IEnumerable<Stats> Drain(Queue<Stats> queue)
+        {
+            while (queue.TryDequeue(out var stats)) yield return stats;
+        }
+    }
+
     private sealed class Stats : IJsonOnSerialized
     {
         private Action<Stats>? _change;
@@ -105,6 +128,14 @@ public sealed class LiveValueTests
         public long Age => Clock.Next() - Start;
 
         public Session Touch() => new() { _touches = _touches + 1 };
+    }
+
+    private sealed class Traced
+    {
+        private readonly Guid _trace = Guid.NewGuid();
+
+        [Derived]
+        public string Stamp => $"{_trace} {Clock.Next()}";
     }
 
     private static class Clock

@@ -26,8 +26,8 @@ public sealed class SummerTimeTests : IDisposable
         [
             DynamoCodec.Document<Trial>(),
             DynamoCodec.Document<Trial>(options),
+            DynamoCodec.Document<Trial>(JsonSerializerOptions.Default, comparedByJson: [typeof(Trial)]),
             DynamoCodec.WebJson<Trial>(),
-            DynamoCodec.WebJson<Trial>(options),
             DynamoCodec.Json<Trial>(JsonSerializerOptions.Default),
         ];
         var trial = new Trial(Skipped, Skipped, [Skipped], new() { [Skipped] = 1 });
@@ -51,6 +51,16 @@ public sealed class SummerTimeTests : IDisposable
         Assert.Throws<NotSupportedException>(() => DynamoCodec.WebJson<Plan>(options).Encode(plan));
     }
 
+    [LinuxFact]
+    public void A_converter_in_the_options_may_remove_itself_and_delegate()
+    {
+        var options = new JsonSerializerOptions { Converters = { new DelegatingConverter() } };
+        IDynamoCodec<Plan>[] codecs = [DynamoCodec.WebJson<Plan>(options), DynamoCodec.Document<Plan>(options)];
+
+        foreach (var codec in codecs)
+            Assert.Equal(Skipped.ToUniversalTime(), codec.Decode(codec.Encode(new())).Ends.ToUniversalTime());
+    }
+
     private static void SetZone(string? zone)
     {
         Environment.SetEnvironmentVariable("TZ", zone);
@@ -66,6 +76,23 @@ public sealed class SummerTimeTests : IDisposable
     private sealed class Plan
     {
         public DateTime Ends { get; init; } = Skipped;
+    }
+
+    private sealed class DelegatingConverter : JsonConverter<DateTime>
+    {
+        public override DateTime Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            JsonSerializer.Deserialize<DateTime>(ref reader, WithoutThis(options));
+
+        public override void Write(Utf8JsonWriter writer, DateTime value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value, WithoutThis(options));
+
+        private JsonSerializerOptions WithoutThis(JsonSerializerOptions options)
+        {
+            var copy = new JsonSerializerOptions(options);
+            // Otherwise the call would recurse until the stack overflows.
+            Assert.True(copy.Converters.Remove(this));
+            return copy;
+        }
     }
 
     private sealed class RoundTripConverter : JsonConverter<DateTime>
