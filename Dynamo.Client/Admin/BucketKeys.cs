@@ -9,6 +9,26 @@ namespace Dynamo.Client.Admin;
 /// <remarks>Each enumeration throws a <see cref="DynamoUnavailableException"/> if the member does not respond.</remarks>
 internal sealed class BucketKeys(NodeQuestions nodes, Member member, string bucket, TimeSpan timeout)
 {
+    /// <summary>Asks every member for a key of the bucket, first in its hints and then in its store.</summary>
+    /// <returns>Null: the bucket is empty.</returns>
+    public static async Task<(NodeId Node, StorageKey Key)?> FindAnyAsync(
+        NodeQuestions nodes, ClusterState state, string bucket, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var members = state.Present.Select(
+            member => (member.Id, Keys: new BucketKeys(nodes, member, bucket, timeout))).ToArray();
+        foreach (var (node, keys) in members)
+        {
+            await foreach (var hints in keys.HintsAsync(cancellation).ConfigureAwait(false))
+                if (hints is [var hint, ..]) return (node, hint.Key);
+        }
+        foreach (var (node, keys) in members)
+        {
+            await foreach (var key in keys.HeldAsync(HeldKeysPurpose.ProveEmpty, cancellation).ConfigureAwait(false))
+                return (node, key);
+        }
+        return null;
+    }
+
     /// <summary>The member's hints that have a value, a page at a time.</summary>
     public async IAsyncEnumerable<HintKey[]> HintsAsync([EnumeratorCancellation] CancellationToken cancellation)
     {

@@ -150,18 +150,8 @@ internal sealed class LinearizableCommand(
 
     private async Task RequireEmptyAsync(ClusterDirectory here)
     {
-        var members = here.State.Present.Select(
-            member => (member.Id, Keys: new BucketKeys(nodes, member, bucket, timeout))).ToArray();
-        foreach (var (node, keys) in members)
-        {
-            await foreach (var hints in keys.HintsAsync(cancellation).ConfigureAwait(false))
-                if (hints is [var hint, ..]) throw NotEmpty(node, hint.Key);
-        }
-        foreach (var (node, keys) in members)
-        {
-            await foreach (var key in keys.HeldAsync(HeldKeysPurpose.ProveEmpty, cancellation).ConfigureAwait(false))
-                throw NotEmpty(node, key);
-        }
+        var held = await BucketKeys.FindAnyAsync(nodes, here.State, bucket, timeout, cancellation).ConfigureAwait(false);
+        if (held is var (node, key)) throw NotEmpty(node, key);
     }
 
     // Replicas abstain while N changes, which takes an empty bucket a few rounds of gossip.

@@ -28,7 +28,7 @@ public static class DynamoSchema
     /// <param name="resolver">Makes one value of siblings; null: a read of differing siblings fails.</param>
     /// <typeparam name="T">The type of the values.</typeparam>
     /// <exception cref="ArgumentException">
-    /// The name or a need is invalid, or the bucket is declared already.
+    /// The name or a need is invalid, the bucket is declared already, or its typed bucket would replace a service.
     /// </exception>
     public static IServiceCollection AddDynamoBucket<T>(
         this IServiceCollection services, string name, IDynamoCodec<T> codec, BucketNeeds? needs = null,
@@ -36,6 +36,7 @@ public static class DynamoSchema
     {
         ArgumentNullException.ThrowIfNull(codec);
         Declare(services, name, needs ?? new(), typeof(T));
+        RefuseToReplace<T>(services, name);
         services.AddKeyedSingleton(name, (provider, _) =>
         {
             var client = provider.GetService<IDynamoClient>() ?? provider.GetRequiredService<DynamoClient>();
@@ -60,8 +61,8 @@ public static class DynamoSchema
 
     /// <summary>
     /// Sets each option of the declared buckets that was never set. It drops, rebuilds and changes nothing, and in a
-    /// linked cluster it only reports. Call it in development, in tests, or in one deployment job with the right to
-    /// administer.
+    /// linked cluster or while a member is absent it only reports. Call it in development, in tests, or in one
+    /// deployment job with the right to administer.
     /// </summary>
     /// <remarks>
     /// After a disaster, restore first. Otherwise an empty linearizable bucket grants names that are taken.
@@ -97,6 +98,22 @@ public static class DynamoSchema
                 [.. provider.GetServices<DeclaredBucket>()], () => RealClientIn(provider), LoggerIn(provider)));
         services.AddHostedService(provider => provider.GetRequiredService<SchemaCheck>());
         services.AddHealthChecks().AddCheck<SchemaCheck>(HealthCheckName);
+    }
+
+    // The users of that service would silently read and write the declared bucket.
+    private static void RefuseToReplace<T>(IServiceCollection services, string name)
+    {
+        Func<IServiceProvider, object> ofDeclaration = OnlyBucketOf<T>;
+        var typed = services.Where(service => service.ServiceType == typeof(DynamoBucket<T>));
+        if (!typed.Any(IsReplaced)) return;
+        throw new ArgumentException(
+            $"bucket {name} would replace the DynamoBucket<{typeof(T).Name}> that is registered already: "
+            + "remove that registration, declare its bucket too, or give it a service key of its own",
+            nameof(name));
+
+        bool IsReplaced(ServiceDescriptor service) => service.IsKeyedService
+            ? name.Equals(service.ServiceKey as string, StringComparison.Ordinal)
+            : service.ImplementationFactory?.Method != ofDeclaration.Method;
     }
 
     // The container would pick the last one, and a claim might go to another bucket than its author meant.

@@ -2,6 +2,7 @@ using Dynamo.Client.Admin;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
+using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -21,9 +22,10 @@ internal sealed class SchemaSetUp(DynamoClient client, ILogger log, Cancellation
         var contact = await FindContactAsync().ConfigureAwait(false);
         var spread = new StateSpread(_admin.Nodes, contact, client.Timeout, cancellation) { ReadsLinks = true };
         var cluster = await spread.UntilAsync(Agree, CommandTimeout).ConfigureAwait(false);
+        var whyStopped = WhyOnlyReports(cluster, spread.Unreached);
         List<BucketDifference> remaining = [];
         foreach (var bucket in buckets)
-            remaining.AddRange(await SetUpAsync(contact, bucket, cluster).ConfigureAwait(false));
+            remaining.AddRange(await SetUpAsync(contact, bucket, cluster, whyStopped).ConfigureAwait(false));
         foreach (var difference in remaining) log.LogWarning("{Difference}", difference);
         // The program's next request and health check must not wait for the client's refresh.
         var latest = await _admin.DirectoryAsync(contact, CommandTimeout, cancellation).ConfigureAwait(false);
@@ -32,6 +34,14 @@ internal sealed class SchemaSetUp(DynamoClient client, ILogger log, Cancellation
 
         bool Agree(ClusterState one, ClusterState other) => buckets.All(bucket =>
             one.BucketTable[bucket.Name] with { Move = null } == other.BucketTable[bucket.Name] with { Move = null });
+    }
+
+    // Another site or an absent member may know that an option was set, and the later change would replace it.
+    private static string? WhyOnlyReports(ClusterDirectory cluster, IReadOnlyList<NodeId> unreached)
+    {
+        if (cluster.State.Links.PeersOf(cluster.ClusterName).Any()) return "the cluster is linked";
+        if (unreached.Count == 0) return null;
+        return $"a change needs every member, and the set-up has not reached {NodeNames.Some([.. unreached])}";
     }
 
     private async Task<NodeAddress> FindContactAsync()
@@ -47,17 +57,15 @@ internal sealed class SchemaSetUp(DynamoClient client, ILogger log, Cancellation
     }
 
     private async Task<List<BucketDifference>> SetUpAsync(
-        NodeAddress contact, DeclaredBucket bucket, ClusterDirectory cluster)
+        NodeAddress contact, DeclaredBucket bucket, ClusterDirectory cluster, string? whyStopped)
     {
         List<BucketDifference> remaining = [];
-        // A peer may have set the option without this site knowing yet, and the later change would win in all sites.
-        var whyStopped = cluster.State.Links.PeersOf(cluster.ClusterName).Any() ? "the cluster is linked" : null;
         foreach (var need in UnmetNeed.Of(bucket, cluster))
         {
             var reason = whyStopped ?? need.WhyKept;
             try
             {
-                reason ??= await TryMeetAsync(contact, need).ConfigureAwait(false);
+                reason ??= await TryMeetAsync(contact, need, cluster.State).ConfigureAwait(false);
             }
             catch (DynamoException e)
             {
@@ -72,11 +80,15 @@ internal sealed class SchemaSetUp(DynamoClient client, ILogger log, Cancellation
     }
 
     /// <returns>Why the need is left unmet; null: it is met now.</returns>
-    private async Task<string?> TryMeetAsync(NodeAddress contact, UnmetNeed need)
+    private async Task<string?> TryMeetAsync(NodeAddress contact, UnmetNeed need, ClusterState state)
     {
         var patch = need.Patch;
-        if (need.DiscardsSiblings && await FindSiblingsAsync(patch.Bucket).ConfigureAwait(false) is { } key)
-            return $"the key {key} has siblings or a data type, which last-write-wins would discard";
+        if (need.DiscardsSiblings)
+        {
+            var held = await BucketKeys.FindAnyAsync(_admin.Nodes, state, patch.Bucket, CommandTimeout, cancellation)
+                .ConfigureAwait(false);
+            if (held is not null) return "the bucket has keys, and last-write-wins may discard values of them";
+        }
         var change = patch.Index is var (register, declaration)
             ? _admin.SetIndexAsync(
                 contact, patch.Bucket, register[IndexGeneration.RegisterPrefix.Length..],
@@ -84,18 +96,5 @@ internal sealed class SchemaSetUp(DynamoClient client, ILogger log, Cancellation
             : _admin.PatchBucketAsync(contact, patch, CommandTimeout, cancellation: cancellation);
         await change.ConfigureAwait(false);
         return null;
-    }
-
-    private ValueTask<DynamoKey?> FindSiblingsAsync(string bucket)
-    {
-        var keys = client.ListAsync(bucket, cancellation: cancellation);
-        return Concurrently.SelectAsync(keys, BatchReads.MaxInFlight, KeyIfHasSiblingsAsync, cancellation)
-            .FirstOrDefaultAsync(key => key is not null, cancellation);
-    }
-
-    private async Task<DynamoKey?> KeyIfHasSiblingsAsync(DynamoKey key, CancellationToken stop)
-    {
-        var got = await client.GetAsync(key, RequestSettings.Fresh(null), stop).ConfigureAwait(false);
-        return got.Values.Count > 1 || got.Data.Count > 0 ? key : default(DynamoKey?);
     }
 }

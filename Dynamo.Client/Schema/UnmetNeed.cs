@@ -46,7 +46,8 @@ internal sealed record UnmetNeed(BucketDifference Difference, BucketPatch Patch,
             ? "is not linearizable" : "has an unfinished switch of linearizable";
         var hasOptions = state.BucketTable[bucket].Entry is not null
             || BucketOption.Registers.Any(option => option.Get(state, bucket) is not null);
-        var whyKept = hasOptions ? "the bucket has options already" : null;
+        // The first step of a switch sets options itself.
+        var whyKept = hasOptions && current != Linearizability.TurningOn ? "the bucket has options already" : null;
         return OfOption(bucket, description, BucketOption.Linearizable, 1, whyKept);
     }
 

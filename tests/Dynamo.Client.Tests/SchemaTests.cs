@@ -6,6 +6,8 @@ using Dynamo.Client.Typed;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Indexes;
+using Dynamo.Core.Membership;
+using Dynamo.Protocol;
 using Dynamo.Testing;
 using Dynamo.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
@@ -46,7 +48,6 @@ public sealed class SchemaTests(OneNode node) : IClassFixture<OneNode>
             ],
             before.Description!.Split('\n'));
         Assert.Equal(FailureCodes.NotLinearizable, (await names.TryPutIfAbsentAsync("ada", "u1")).Error?.Code);
-        await node.Client.OverwriteAsync(new("early", "cache"), "v"u8.ToArray());
 
         Assert.Empty(await services.SetUpDynamoBucketsAsync());
 
@@ -90,11 +91,67 @@ public sealed class SchemaTests(OneNode node) : IClassFixture<OneNode>
             "has options already", "has options already", "of 1h, and needs 1d (not set up: it was set before",
             "on city, and needs it on home town", "no index dropped (not set up: it was set before",
             "feed was turned off",
-            "needs an empty bucket", "an earlier step", "has siblings",
+            "needs an empty bucket", "an earlier step", "has keys",
         ];
         Assert.Equal(reasons.Length, remaining.Count);
         Assert.All(reasons.Zip(remaining), pair => Assert.Contains(pair.First, pair.Second.Description));
         Assert.Equal(before, await OptionsAsync(buckets));
+    }
+
+    [Fact]
+    public async Task The_set_up_keeps_a_value_whose_later_sibling_is_a_tombstone()
+    {
+        var values = node.Client.Bucket("deleted", DynamoCodec.Text);
+        var first = (await values.OverwriteAsync("k", "old")).Context;
+        await values.PutAsync("k", "survivor", first);
+        await values.DeleteAsync("k", first);
+        await using var services = await ConnectAsync(node.Cluster, all =>
+            all.AddDynamoBucket("deleted", new BucketNeeds { Conflicts = ConflictMode.LastWriteWins }));
+
+        Assert.Contains("the bucket has keys", Assert.Single(await services.SetUpDynamoBucketsAsync()).Description);
+
+        Assert.Equal("survivor", (await values.GetAsync("k")).Value);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_set_up_finishes_a_switch_only_if_it_is_turning_on(bool isTurningOn)
+    {
+        var bucket = isTurningOn ? "turning-on" : "turning-off";
+        if (!isTurningOn) await node.Admin.SetLinearizableAsync(node.Address, bucket, isLinearizable: true, Timeout);
+        var state = (await node.Admin.DirectoryAsync(node.Address, Timeout)).State;
+        var step = new SwitchLinearizable(
+            bucket, isTurningOn ? Linearizability.TurningOn : Linearizability.TurningOff,
+            state.BucketTable[bucket].Registers[LinearizableBuckets.Register].Version);
+        await node.Admin.Nodes.AskGossiperAsync<Acknowledged>(node.Address, step, Timeout, default);
+        await using var services = await ConnectAsync(node.Cluster, all =>
+            all.AddDynamoBucket(bucket, new BucketNeeds { Linearizable = true }));
+
+        var remaining = await services.SetUpDynamoBucketsAsync();
+
+        Assert.Equal(isTurningOn ? 0 : 1, remaining.Count);
+        Assert.Equal(
+            isTurningOn ? Linearizability.On : Linearizability.TurningOff,
+            (await node.Admin.DirectoryAsync(node.Address, Timeout)).State.LinearizabilityOf(bucket));
+    }
+
+    [Fact]
+    public void A_declaration_does_not_replace_a_typed_bucket_that_was_registered_by_hand()
+    {
+        var notes = node.Client.Bucket("notes", DynamoCodec.Text);
+        IServiceCollection[] replaced =
+        [
+            new ServiceCollection().AddSingleton(notes),
+            new ServiceCollection().AddSingleton(_ => notes),
+            new ServiceCollection().AddKeyedSingleton("names", notes),
+        ];
+        using var kept = new ServiceCollection().AddKeyedSingleton("notes", notes)
+            .AddDynamoBucket("names", DynamoCodec.Text).BuildServiceProvider();
+
+        Assert.All(replaced, services => Assert.Contains("would replace the DynamoBucket<String>",
+            Assert.Throws<ArgumentException>(() => services.AddDynamoBucket("names", DynamoCodec.Text)).Message));
+        Assert.Same(notes, kept.GetRequiredKeyedService<DynamoBucket<string>>("notes"));
     }
 
     [Fact]
@@ -191,6 +248,31 @@ public sealed class SchemaTests(OneNode node) : IClassFixture<OneNode>
         await cluster.CrashAsync(cluster.Nodes[1]);
         await cluster.AwaitMembershipAsync();
         Assert.Empty(await services.SetUpDynamoBucketsAsync());
+    }
+
+    [Fact]
+    [Trait("Level", "Soak")]
+    public async Task A_set_up_that_reaches_only_a_stale_minority_replaces_nothing()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        var (stale, others) = (cluster.Nodes[2], cluster.Nodes.Take(2).ToArray());
+        await cluster.CrashAsync(stale);
+        await cluster.AwaitMembershipAsync();
+        await cluster.DeclareIndexAsync("users", "city", new("town"));
+        foreach (var other in others) await cluster.CrashAsync(other);
+        await cluster.RestartAsync(stale);
+        await using var services = new ServiceCollection().AddDynamoClient(cluster.ClientOptions)
+            .AddDynamoBucket("users", new BucketNeeds { Indexes = { ["city"] = new("city") } })
+            .AddDynamoBucket("events", new BucketNeeds { Feed = TimeSpan.FromDays(1) }).BuildServiceProvider();
+
+        var remaining = await services.SetUpDynamoBucketsAsync();
+
+        Assert.Equal(2, remaining.Count);
+        Assert.All(remaining, difference => Assert.Matches("has not reached n1.*n2", difference.Description));
+        foreach (var other in others) await cluster.RestartAsync(other);
+        await cluster.AwaitMembershipAsync();
+        var difference = Assert.Single(await services.SetUpDynamoBucketsAsync());
+        Assert.Contains("has the index city on town", difference.Description);
     }
 
     private static async Task<ServiceProvider> ConnectAsync(
