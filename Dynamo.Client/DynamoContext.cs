@@ -26,7 +26,6 @@ public readonly record struct DynamoContext
     /// <exception cref="DynamoBadContextException">The text is not a context.</exception>
     public static DynamoContext Parse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         try
         {
             return new DynamoContext(ContextToken.FromText(text));

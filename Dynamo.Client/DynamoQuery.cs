@@ -78,11 +78,6 @@ public sealed record DynamoItem(DynamoKey Key, GetResult Result)
 {
     /// <summary>The sort key of <see cref="Key"/>.</summary>
     public DynamoSortKey Sort => Key.Sort.GetValueOrDefault();
-
-    /// <summary>
-    /// Tests a value against the lookup that has found the item. Null: the item comes from a query or a mock.
-    /// </summary>
-    internal Func<ReadOnlyMemory<byte>, bool>? Matches { get; init; }
 }
 
 /// <summary>One page of a query. It may be short or empty before the end.</summary>

@@ -130,7 +130,7 @@ public interface IDynamoClient
     /// <param name="token">The previous page's token, or empty for the first page.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <inheritdoc cref="DeclaredIndex.FindAsync" path="/exception"/>
-    Task<QueryPage> FindPageAsync(
+    Task<DeclaredIndexPage> FindPageAsync(
         string bucket, string index, IndexQuery query, string token = "", CancellationToken cancellation = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(FindPageAsync)}");
 

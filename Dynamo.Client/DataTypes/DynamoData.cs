@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Text;
-using System.Text.Json.Serialization;
 using Dynamo.Core.DataTypes;
 
 namespace Dynamo.Client.DataTypes;
@@ -80,9 +79,8 @@ public sealed record RegisterData(ReadOnlyMemory<byte>? Value) : DynamoData
 /// <param name="IsOn">Off until it is switched on.</param>
 public sealed record FlagData(bool IsOn) : DynamoData;
 
-/// <summary>A map of fields. Its JSON is a list of them, as over HTTP.</summary>
+/// <summary>A map of fields. To write it as JSON, use <see cref="MapDataJsonConverter"/>.</summary>
 /// <param name="Fields">By name, then by type.</param>
-[JsonConverter(typeof(MapDataJsonConverter))]
 public sealed record MapData(IReadOnlyDictionary<DynamoField, DynamoData> Fields) : DynamoData
 {
     /// <summary>The value of a counter; 0 when there is no such field.</summary>

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 namespace Dynamo.Client.DataTypes;
 
 /// <summary>
-/// Writes a map by <see cref="DynamoJson.WriteValue"/>. Public so that source-generated code can use it.
+/// Writes a map as the list of its fields, as HTTP does. Add it to <see cref="JsonSerializerOptions.Converters"/>.
 /// </summary>
 public sealed class MapDataJsonConverter : JsonConverter<MapData>
 {

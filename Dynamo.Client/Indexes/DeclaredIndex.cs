@@ -39,13 +39,21 @@ public sealed class DeclaredIndex
     /// <param name="token">The previous page's token, or empty for the first page.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <inheritdoc cref="FindAsync" path="/exception"/>
-    public Task<QueryPage> FindPageAsync(IndexQuery query, string token = "", CancellationToken cancellation = default) =>
-        _client.FindPageAsync(_bucket, _name, query, token, cancellation);
+    public async Task<QueryPage> FindPageAsync(
+        IndexQuery query, string token = "", CancellationToken cancellation = default) =>
+        (await ReadPageAsync(query, token, cancellation).ConfigureAwait(false)).Page;
 
     /// <summary>Reads the state that the following nodes have saved.</summary>
     /// <exception cref="DynamoException">There is no such index, or a majority is missing.</exception>
     public Task<IndexStatus> StatusAsync(CancellationToken cancellation = default) =>
         _client.IndexStatusAsync(_bucket, _name, cancellation);
+
+    internal async Task<(QueryPage Page, FieldDefinition Index)> ReadPageAsync(
+        IndexQuery query, string token, CancellationToken cancellation)
+    {
+        var page = await _client.FindPageAsync(_bucket, _name, query, token, cancellation).ConfigureAwait(false);
+        return (new(page.Items, page.Next), FieldDefinition.Of(_bucket, _name, page.Declaration));
+    }
 }
 
 /// <summary>A <see cref="DeclaredIndex"/> of a typed bucket. Keys that are not UTF-8 are left out.</summary>
@@ -72,20 +80,20 @@ public sealed class DeclaredIndex<T>
     public async Task<IndexPage<T>> FindPageAsync(
         IndexQuery query, string token = "", CancellationToken cancellation = default)
     {
-        var (items, next) = await _index.FindPageAsync(query, token, cancellation).ConfigureAwait(false);
-        return new IndexPage<T>([.. items.Select(item => MatchOf(item, query)).OfType<IndexMatch<T>>()], next);
+        var ((items, next), index) = await _index.ReadPageAsync(query, token, cancellation).ConfigureAwait(false);
+        return new IndexPage<T>([.. items.Select(item => MatchOf(item, query, index)).OfType<IndexMatch<T>>()], next);
     }
 
     /// <inheritdoc cref="DeclaredIndex.StatusAsync"/>
     public Task<IndexStatus> StatusAsync(CancellationToken cancellation = default) => _index.StatusAsync(cancellation);
 
-    private IndexMatch<T>? MatchOf(DynamoItem item, IndexQuery query)
+    private IndexMatch<T>? MatchOf(DynamoItem item, IndexQuery query, FieldDefinition index)
     {
         if (!Utf8.IsValid(item.Key.Bytes.Span)) return null;
         var typed = new VersionedChange<T>(_bucket, new(item.Key, item.Result));
         if (query.IsUnreadable || typed is not { Siblings: > 1, Error: null }) return new(typed);
-        if (item.Matches is not { } matches) return new(typed);
         // The resolver may have discarded the sibling that has the term, or that is within the bounds.
-        return item.Result.Values.All(matches) || matches(_bucket.Encoded(typed.Value!)) ? new(typed) : null;
+        return item.Result.Values.All(value => index.Matches(value, query))
+            || index.Matches(_bucket.Encoded(typed.Value!), query) ? new(typed) : null;
     }
 }

@@ -28,7 +28,8 @@ internal sealed class DeclaredLookups(DynamoClient client, string bucket, string
 
     /// <summary>Calls a function around each attempt to read the page, but not around the waits between them.</summary>
     public async Task<T> ReadPageAsync<T>(
-        IndexQuery query, string token, Func<Func<Task<QueryPage>>, Task<T>> around, CancellationToken stop)
+        IndexQuery query, string token, Func<Func<Task<QueryPage>>, IndexDeclaration, Task<T>> around,
+        CancellationToken stop)
     {
         ArgumentNullException.ThrowIfNull(query);
         ArgumentNullException.ThrowIfNull(token);
@@ -39,16 +40,13 @@ internal sealed class DeclaredLookups(DynamoClient client, string bucket, string
             var open = await OpenAsync(isFresh: catchesUp, stop, query.Party).ConfigureAwait(false);
             var selection = open.Definition.SelectionOf(query) with { Party = query.Party };
             if (catchesUp) await open.CatchUpAsync(deadline, stop, query.Party).ConfigureAwait(false);
-            return await around(() => ReadAsync(open, selection)).ConfigureAwait(false);
+            return await around(() => ReadAsync(open, selection), open.Definition.Declaration).ConfigureAwait(false);
         }, stop).ConfigureAwait(false);
 
         async Task<QueryPage> ReadAsync(OpenGeneration open, IndexSelection selection)
         {
             var (records, next) = await open.Reader.PageAsync(selection, token, stop).ConfigureAwait(false);
-            return new(
-                [.. records.Select(of => new DynamoItem(of.Change.Key, of.Change.Result) { Matches = Matches })], next);
-
-            bool Matches(ReadOnlyMemory<byte> value) => open.Definition.Matches(value, query);
+            return new([.. records.Select(of => new DynamoItem(of.Change.Key, of.Change.Result))], next);
         }
     }
 

@@ -10,12 +10,19 @@ internal sealed class FieldDefinition(IndexGeneration generation)
     public IndexGeneration Generation => generation;
 
     /// <exception cref="DynamoBadRequestException">The index is dropped.</exception>
-    public IndexDeclaration Declaration =>
-        field ??= generation.Declaration ?? throw DynamoBadRequestException.Of(generation.Missing());
+    public IndexDeclaration Declaration
+    {
+        get => field ??= generation.Declaration ?? throw DynamoBadRequestException.Of(generation.Missing());
+        private init;
+    }
 
     public override string HowToBuild => "see 'dynamo admin status'";
 
     public override bool MayHaveSortKeys => Declaration.SortPath is not null;
+
+    /// <summary>A definition without a generation, which serves only for <see cref="Matches"/>.</summary>
+    public static FieldDefinition Of(string bucket, string name, IndexDeclaration declaration) =>
+        new(new(bucket, name, Register.Unset)) { Declaration = declaration };
 
     public override bool IsRetiredIn(ClusterState state) =>
         IndexGeneration.Of(state, Bucket, generation.Name).Register.Follows(generation.Register);

@@ -23,7 +23,7 @@ public static class TypedBuckets
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(name);
-        ArgumentNullException.ThrowIfNull(codec);
+        // A program that only lists and deletes keys may have no codec.
         return new(client, name, codec, resolver ?? ConflictResolver.Refuse<T>());
     }
 }

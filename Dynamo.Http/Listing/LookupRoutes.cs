@@ -65,7 +65,7 @@ internal sealed class LookupRoutes(NodeAccess node)
         var index = DeclaredLookups.Of(node.Client, bucket, PathNames.IndexOf(http));
         var token = text.Text("after") ?? "";
         await QueryRoutes.SendAsync(http, await index.ReadPageAsync(
-            query, token, read => node.Reads.PageAsync(http, new DynamoKey("", bucket), query.Limit, read),
+            query, token, (read, _) => node.Reads.PageAsync(http, new DynamoKey("", bucket), query.Limit, read),
             http.RequestAborted));
     }
 }

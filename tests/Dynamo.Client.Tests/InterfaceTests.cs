@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Dynamo.Client.DataTypes;
 using Dynamo.Client.Indexes;
 using Dynamo.Client.Schema;
@@ -80,13 +81,47 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task A_map_is_written_as_JSON_in_the_format_of_HTTP()
+    public async Task Its_converter_writes_a_map_as_JSON_in_the_format_of_HTTP()
     {
         await node.Client.ApplyAsync("cart", DynamoUpdate.Map([new("apple", DynamoUpdate.Increment(2))]));
+        var options = new JsonSerializerOptions { Converters = { new MapDataJsonConverter() } };
 
-        var json = JsonSerializer.Serialize(await node.Client.GetMapAsync("cart"), JsonSerializerOptions.Web);
+        var json = JsonSerializer.Serialize(await node.Client.GetMapAsync("cart"), options);
 
         Assert.Equal("""[{"field":"apple","type":"counter","value":2}]""", json);
+    }
+
+    [Fact]
+    public void Without_its_converter_a_map_has_the_JSON_of_0_11_0()
+    {
+        const string Empty = """{"Fields":{},"TypeName":"map"}""";
+        var map = new MapData(
+            new Dictionary<DynamoField, DynamoData> { [new("a", DynamoFieldType.Counter)] = new CounterData(1) });
+        var options = new JsonSerializerOptions { Converters = { new FieldNames() } };
+
+        Assert.Equal(Empty, JsonSerializer.Serialize(JsonSerializer.Deserialize<MapData>(Empty)));
+        Assert.Equal(
+            """{"Fields":{"a":{"TypeName":"counter"}},"TypeName":"map"}""", JsonSerializer.Serialize(map, options));
+    }
+
+    [Fact]
+    public async Task The_item_of_a_lookup_equals_one_of_its_key_and_result()
+    {
+        await node.Cluster.DeclareIndexAsync("equal", "city", new("city"));
+        await node.Client.Bucket("equal", DynamoCodec.Document<User>()).OverwriteAsync("k", new("Oslo"));
+
+        var item = await node.Client.DeclaredIndex("equal", "city").FindAsync(Oslo).SingleAsync();
+
+        Assert.Equal(new DynamoItem(item.Key, item.Result), item);
+    }
+
+    [Fact]
+    public async Task A_null_that_worked_in_0_11_0_still_works()
+    {
+        await node.Client.OverwriteAsync(new("k", "no-codec"), "v"u8.ToArray());
+
+        Assert.Equal(DynamoContext.None, DynamoContext.Parse(null!));
+        Assert.True(await node.Client.Bucket<string>("no-codec", null!).RemoveAsync("k"));
     }
 
     [Fact]
@@ -147,16 +182,36 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
     public class OnePage : DispatchProxy
     {
         protected override object Invoke(MethodInfo? targetMethod, object?[]? args) => Task.FromResult(
-            new QueryPage([new(new("u1", "users"), new(["""{"city":"Oslo"}"""u8.ToArray()], default, 1))], Next: null));
+            new DeclaredIndexPage(
+                [new(new("u1", "users"), new(["""{"city":"Oslo"}"""u8.ToArray()], default, 1))],
+                Next: null, new("city")));
+    }
+
+    private sealed class FieldNames : JsonConverter<DynamoField>
+    {
+        public override DynamoField Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            throw new NotSupportedException();
+
+        public override void Write(Utf8JsonWriter writer, DynamoField value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(value.Name);
+
+        public override void WriteAsPropertyName(
+            Utf8JsonWriter writer, DynamoField value, JsonSerializerOptions options) =>
+            writer.WritePropertyName(value.Name);
     }
 
     private sealed class Decorator(DynamoClient client) : Decorator0110(client), IDynamoClient
     {
         private IDynamoClient Inner => client;
 
-        Task<QueryPage> IDynamoClient.FindPageAsync(
-            string bucket, string index, IndexQuery query, string token, CancellationToken cancellation) =>
-            Inner.FindPageAsync(bucket, index, query, token, cancellation);
+        // Rebuilds the query and the page from their public parts, as a cache or a proxy does.
+        async Task<DeclaredIndexPage> IDynamoClient.FindPageAsync(
+            string bucket, string index, IndexQuery query, string token, CancellationToken cancellation)
+        {
+            var rebuilt = new IndexQuery(query.Term) { CatchUp = query.CatchUp, Limit = query.Limit };
+            var (items, next, declaration) = await Inner.FindPageAsync(bucket, index, rebuilt, token, cancellation);
+            return new([.. items.Select(item => new DynamoItem(item.Key, item.Result))], next, declaration);
+        }
 
         Task<IndexStatus> IDynamoClient.IndexStatusAsync(string bucket, string index, CancellationToken cancellation) =>
             Inner.IndexStatusAsync(bucket, index, cancellation);
