@@ -150,7 +150,8 @@ internal sealed class LinearizableCommand(
 
     private async Task RequireEmptyAsync(ClusterDirectory here)
     {
-        var held = await BucketKeys.FindAnyAsync(nodes, here.State, bucket, timeout, cancellation).ConfigureAwait(false);
+        var held = await BucketKeys.FindAnyAsync(nodes, here.State, bucket, timeout, cancellation)
+            .ConfigureAwait(false);
         if (held is var (node, key)) throw NotEmpty(node, key);
     }
 

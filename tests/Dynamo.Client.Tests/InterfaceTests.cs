@@ -189,7 +189,8 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
 
     private sealed class FieldNames : JsonConverter<DynamoField>
     {
-        public override DynamoField Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+        public override DynamoField Read(
+            ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             throw new NotSupportedException();
 
         public override void Write(Utf8JsonWriter writer, DynamoField value, JsonSerializerOptions options) =>
