@@ -20,7 +20,7 @@ internal static class RingGrowth
         ClusterFolder folder, LocalCluster cluster, Lazy<DynamoAdmin> admin)
     {
         // A cluster without any data must be founded again, as after each stop of the memory engine.
-        if (cluster.Engine == "memory" || !cluster.Nodes.Any(node => Directory.Exists(folder.DataOf(node.Name))))
+        if (cluster.Engine == "memory" || !cluster.Nodes.Any(node => HasFiles(folder.DataOf(node.Name))))
             return cluster with { HasOutgrownFounder = null };
         if (cluster is not { FounderNames: [var founder], Nodes.Count: > 1, HasOutgrownFounder: not true })
             return cluster;
@@ -35,6 +35,10 @@ internal static class RingGrowth
         }
         return cluster;
     }
+
+    private static bool HasFiles(string directory) =>
+        Directory.Exists(directory)
+        && Directory.EnumerateFiles(directory, "*", new EnumerationOptions { RecurseSubdirectories = true }).Any();
 
     // A node may be down or starting, or may need a certificate that the command lacks.
     private static async Task<RingInfo?> TryRingAsync(Lazy<DynamoAdmin> admin, LocalNode node)
