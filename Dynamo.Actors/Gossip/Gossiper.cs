@@ -58,6 +58,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private ClusterView _view;
     private ulong _hash;
     private Opinions _published = Opinions.None;
+    private Dispute _publishedDispute = Dispute.None;
     private bool _isDraining;
 
     public Gossiper(
@@ -471,9 +472,10 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void PublishOpinions()
     {
-        if (ReferenceEquals(_published, _detection.Opinions)) return;
-        _published = _detection.Opinions;
-        var unreachable = _published.Unreachable();
+        if (ReferenceEquals(_published, _detection.Opinions) && ReferenceEquals(_publishedDispute, _store.Dispute))
+            return;
+        (_published, _publishedDispute) = (_detection.Opinions, _store.Dispute);
+        var unreachable = _published.Unreachable().Union(_publishedDispute.RefusedMembers(_view.State));
         if (unreachable.SetEquals(_view.Unreachable)) return;
         foreach (var back in _view.Unreachable.Except(unreachable).Where(n => !_view.State.IsGone(n)).Order()) _log.Info("node {0} is reachable again", back);
         _view = _view with { Unreachable = unreachable };

@@ -51,8 +51,10 @@ internal sealed class OwnStore
     /// <inheritdoc cref="RecoveryRounds.Awaited"/>
     public IEnumerable<Member> Awaited => _recovery.Awaited(_node.State, _node.IsUnreachable);
 
+    public Dispute Dispute => _recovery.Dispute;
+
     /// <summary>Most of the ring refuses the recovery that this store is from.</summary>
-    public bool IsOutvoted => _recovery.Dispute.HasEarlierMajority(_node.State, _node.IsUnreachable);
+    public bool IsOutvoted => Dispute.HasEarlierMajority(_node.State);
 
     private StoreFacts Facts =>
         new(_engine.Store, _engine.Gaps, _engine.IsVolatile, _engine.IsCopy, _engine.SetAside > 0);

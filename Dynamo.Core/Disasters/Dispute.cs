@@ -61,10 +61,15 @@ internal sealed record Dispute
     public bool HasRecoveredMajority(ClusterState own, Func<NodeId, bool> isUnreachable) =>
         AreMajority(Recovered.Where(peer => !isUnreachable(peer)), [.. own.RingMembers]);
 
-    /// <summary>Whether most of this node's ring runs without its recovery, and so refuses it.</summary>
-    public bool HasEarlierMajority(ClusterState own, Func<NodeId, bool> isUnreachable) =>
-        !Earlier.IsEmpty && own.RingMembers.Count() >= MinRing
-        && AreMajority(Earlier.Where(peer => !isUnreachable(peer)), [.. own.RingMembers]);
+    /// <summary>
+    /// Whether most of this node's ring has refused its recovery. A peer that stops does not withdraw its refusal.
+    /// </summary>
+    public bool HasEarlierMajority(ClusterState own) =>
+        !Earlier.IsEmpty && own.RingMembers.Count() >= MinRing && AreMajority(Earlier, [.. own.RingMembers]);
+
+    /// <summary>The members that count as down for requests, although gossip with them goes on.</summary>
+    public IEnumerable<NodeId> RefusedMembers(ClusterState own) =>
+        Recovered.Where(peer => own.Members.GetValueOrDefault(peer) is { IsGone: false });
 
     /// <summary>
     /// Whether the recovery runs as a cluster of its own, and is more than one member on the wrong disk.

@@ -70,6 +70,8 @@ public sealed class StoreLifecycleTests
         if (words is ["is"]) return Listed(Traits());
         if (words is ["asks"])
             return Listed(_node.Recovery.Awaited(_node.State, _ => false).Select(member => $"{member.Id}"));
+        if (words is ["avoids"])
+            return Listed(_node.Recovery.Dispute.RefusedMembers(_node.State).Select(member => $"{member}"));
         if (words is ["says"]) return Listed(Statements());
         _node = After(_node with { Effects = [] }, words);
         return Listed(_node.Effects.Distinct().Select(effect => $"{effect}"));
@@ -113,7 +115,7 @@ public sealed class StoreLifecycleTests
         if (store.IsFreshCopy) yield return "fresh copy";
         if (!_node.Recovery.Dispute.Recovered.IsEmpty)
             yield return $"refusing {string.Join(' ', _node.Recovery.Dispute.Recovered)}";
-        if (_node.Recovery.Dispute.HasEarlierMajority(_node.State, _ => false)) yield return "outvoted";
+        if (_node.Recovery.Dispute.HasEarlierMajority(_node.State)) yield return "outvoted";
         if (store.IsOld) yield return "old";
         else if (!store.TakesRollCalls(gaps)) yield return "silent";
     }

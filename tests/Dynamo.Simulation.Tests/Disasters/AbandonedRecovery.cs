@@ -2,6 +2,7 @@ using Dynamo.Backup;
 using Dynamo.Backup.Tests;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Tombstones;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
@@ -126,6 +127,9 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
 
     public IReadOnlyList<string> WarningsOf(SimNode node) =>
         cluster.Run(_admin.TryStatusAsync(node.Address, Timeout), DisasterSite.Limit)?.Warnings ?? [];
+
+    public IEnumerable<NodeId> UnreachableFrom(SimNode node) =>
+        cluster.Run(_admin.StatusAsync(node.Address, Timeout), DisasterSite.Limit).Unreachable;
 
     private static RollStamp StampOf(SimNode node) => new RollCalls(node.FullState).Stamp;
 

@@ -49,6 +49,43 @@ public sealed class StrayDiskTests
         AssertAllReadable(site);
     });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Strays_stay_out_of_service_when_a_member_stops(bool restores) =>
+        Run(nodes: 5, restores, (site, abandoned) =>
+    {
+        var (stopped, strays) = (abandoned.Members[2], abandoned.Members[3..]);
+        abandoned.Stray(strays);
+        site.Wait(12);
+        site.Cluster.Kill(stopped, losesTail: false);
+        site.Wait(12);
+        site.Work(8);
+        Assert.All(strays, stray => Assert.Contains(
+            abandoned.WarningsOf(stray), warning => warning.Contains("serves no requests", StringComparison.Ordinal)));
+
+        site.Cluster.Start(stopped);
+        abandoned.PutVolumesBack();
+        site.Settle();
+
+        AssertAllReadable(site);
+    });
+
+    [Fact]
+    public void Refused_members_count_as_down_until_they_are_cured() =>
+        Run(nodes: 5, restores: true, (site, abandoned) =>
+    {
+        var (live, strays) = (abandoned.Members[..3], abandoned.Members[3..]);
+        abandoned.Stray(strays);
+        site.Wait(12);
+        Assert.All(live, node => Assert.Equal(strays.Select(stray => stray.Id), abandoned.UnreachableFrom(node)));
+
+        abandoned.PutVolumesBack();
+        site.Settle();
+
+        Assert.All(live, node => Assert.Empty(abandoned.UnreachableFrom(node)));
+    });
+
     [Fact]
     public void An_operator_can_make_the_majority_follow_the_recovery() =>
         Run(nodes: 3, restores: true, (site, abandoned) =>
