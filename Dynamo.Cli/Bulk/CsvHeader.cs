@@ -1,36 +1,58 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Dynamo.Cli.Bulk;
 
 /// <summary>The header of a CSV file: the first row below any titles. It also reveals the delimiter.</summary>
+/// <param name="Line">The records follow this line. 0: they start the file, and --columns has the names.</param>
 /// <param name="Names">Trimmed, without the empty ones at the end.</param>
 /// <param name="IsPadded">A space follows each delimiter, so spaces around cells are layout and not data.</param>
-internal sealed record CsvHeader(long Line, string Delimiter, string[] Names, bool IsPadded)
+internal sealed partial record CsvHeader(long Line, string Delimiter, string[] Names, bool IsPadded)
 {
     public const int SearchBytes = 256 << 10;
     private const int SearchRows = 20;
+    private const string NoHeaderAdvice = "if the file has no header, name its columns with --columns";
+
+    /// <summary>The names come from --columns, and not from the file.</summary>
+    private bool IsGiven { get; init; }
 
     /// <param name="head">The start of the file.</param>
     /// <exception cref="InvalidDataException">There is no usable header.</exception>
     public static CsvHeader Find(string head, FileLayout layout)
     {
         string[] delimiters = layout.Delimiter is { } given ? [given] : [",", ";", "\t", "|"];
+        if (layout.Columns is not []) return OfColumns(head, layout, delimiters);
         var rows = delimiters.SelectMany(delimiter => Candidates(head, delimiter, layout.HeaderLine))
             .OrderBy(row => row.Line).ThenByDescending(row => row.Names.Length).ToArray();
         if (rows.Length == 0) throw new InvalidDataException("there is no header row");
-        string[] needed = layout.IsExport ? [Fields.Key, Fields.Value]
-            : [.. layout.Key, .. layout.Sort.Select(sort => sort.Path).Append(layout.Value).OfType<string>()];
+        var needed = layout.NeededColumns;
         // A title may consist of the key column's name.
         var match = rows.Where(row => needed.All(row.Has)).MinBy(row => row.Names.Length == 1);
         var header = match is null ? rows.MaxBy(row => row.Names.Length)! : HeaderAbove(match, rows) ?? match;
         if (header.WhyUnusable(needed, layout.IsExport) is { } cause)
         {
-            var advice = match?.Line > header.Line ? $" (if that is a title, pass --header-line {match.Line})" : "";
-            throw new InvalidDataException($"{cause}; line {header.Line} has: {Fields.List(header.Names)}{advice}");
+            var title = match?.Line > header.Line ? $"if that is a title, pass --header-line {match.Line}; " : "";
+            throw new InvalidDataException(
+                $"{cause}; line {header.Line} has: {Fields.List(header.Names)} ({title}{NoHeaderAdvice})");
         }
         if (header.Names.CountBy(name => name).FirstOrDefault(name => name.Value > 1).Key is { } twice)
-            throw new InvalidDataException($"the header on line {header.Line} has the column '{twice}' twice");
+        {
+            throw new InvalidDataException(
+                $"the header on line {header.Line} has the column '{twice}' twice ({NoHeaderAdvice})");
+        }
         return header;
+    }
+
+    /// <summary>A warning if a detected header may be the first record; null if it looks like a header.</summary>
+    public string? DataWarning(FileLayout layout)
+    {
+        if (IsGiven || layout.HeaderLine is not null) return null;
+        // Numbers and dates are usual names of other columns than the key, as in country,2029,2030.
+        var keyNames = layout.Key.Select(key => Names[IndexOf(key)]);
+        var value = keyNames.FirstOrDefault(NumberOrTime.IsMatch) ?? Array.Find(Names, EmailOrUuid.IsMatch);
+        if (value is null) return null;
+        return $"line {Line} is taken for the header and not imported, but '{value}' looks like data: "
+            + $"{NoHeaderAdvice}, or else confirm it with --header-line {Line}";
     }
 
     /// <summary>Whether it has all columns of an export, with or without items.</summary>
@@ -49,13 +71,7 @@ internal sealed record CsvHeader(long Line, string Delimiter, string[] Names, bo
     /// <exception cref="BadRecordException">The row does not fit the header.</exception>
     public string[] CellsOf(CsvRow row)
     {
-        var cells = row.Cells;
-        var error = row.HasBadQuote ? "a quote is misplaced or not closed: quote the whole cell, and double its quotes"
-            : cells.Length < Names.Length || !cells.Skip(Names.Length).All(string.IsNullOrWhiteSpace)
-                ? $"expected {Names.Length} cells as in the header (got {cells.Length})"
-            : Names.Zip(cells).All(column => column.First == Trim(column.Second)) ? "this repeats the header"
-            : null;
-        if (error is null) return cells;
+        if (WhyNotRecord(row) is not { } error) return row.Cells;
         throw new BadRecordException(row.LastLine > row.Line ? $"{error}; skipped to line {row.LastLine}" : error);
     }
 
@@ -67,6 +83,63 @@ internal sealed record CsvHeader(long Line, string Delimiter, string[] Names, bo
             if (cells[i].Length > 0 || Names[i] != Unnamed(i)) json.WriteString(Names[i], cells[i]);
         json.WriteEndObject();
     }
+
+    private string? WhyNotRecord(CsvRow row)
+    {
+        if (row.HasBadQuote) return "a quote is misplaced or not closed: quote the whole cell, and double its quotes";
+        if (!row.Fills(Names.Length))
+        {
+            var source = IsGiven ? "--columns" : "the header";
+            return $"expected {Names.Length} cells as in {source} (got {row.Cells.Length})";
+        }
+        var comparison = IsGiven ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
+        if (!Names.Zip(row.Cells).All(column => column.First.Equals(Trim(column.Second), comparison))) return null;
+        return IsGiven ? "this is a header, so omit --columns" : "this repeats the header";
+    }
+
+    private static CsvHeader OfColumns(string head, FileLayout layout, string[] delimiters)
+    {
+        // Excel may name the delimiter in a line of its own.
+        var named = DelimiterLine.Match(head).Groups["delimiter"];
+        var count = layout.Columns.Length;
+        var delimiter = layout.Delimiter ?? (named.Success ? named.Value : DelimiterOf(head, delimiters, count));
+        var line = named.Success ? 1 : 0;
+        var rows = FirstRows(head, delimiter).Where(row => row.Line > line).ToArray();
+        var first = Array.Find(rows, row => row.Fills(count));
+        if (first is null && rows is [var misfit, ..])
+        {
+            throw new InvalidDataException(
+                $"the cells of line {misfit.Line} do not match --columns: expected {count} (got {misfit.Cells.Length})");
+        }
+        var isPadded = first is not null && HasPadding(first, delimiter);
+        var header = new CsvHeader(line, delimiter, layout.Columns, isPadded) { IsGiven = true };
+        if (header.WhyUnusable(layout.NeededColumns, layout.IsExport) is not { } cause) return header;
+        throw new InvalidDataException($"{cause}; --columns has: {Fields.List(header.Names)}");
+    }
+
+    // The delimiter that splits the most rows into that many cells, or else the one that splits the most rows at all.
+    private static string DelimiterOf(string head, string[] delimiters, int columns)
+    {
+        var ranked = (
+            from delimiter in delimiters
+            let split = FirstRows(head, delimiter).Where(row => row.Cells.Length > 1).ToArray()
+            let fits = split.Count(row => row.Fills(columns))
+            orderby fits descending, split.Length descending
+            select (Delimiter: delimiter, Fits: fits)).ToArray();
+        if (ranked is [{ Fits: > 0 } best, var next, ..] && best.Fits == next.Fits)
+        {
+            throw new InvalidDataException(
+                $"both '{best.Delimiter}' and '{next.Delimiter}' give {columns} columns: choose with --delimiter");
+        }
+        return ranked[0].Delimiter;
+    }
+
+    private static IEnumerable<CsvRow> FirstRows(string head, string delimiter) =>
+        CsvRow.Read(new StringReader(head), delimiter, trims: true)
+            .Where(row => !row.IsEmpty).Take(SearchRows).Where(row => !row.HasBadQuote);
+
+    private static bool HasPadding(CsvRow row, string delimiter) =>
+        row.Cells.Length > 1 && row.Text.Split(delimiter).Skip(1).All(cell => cell.StartsWith(' '));
 
     private string? WhyUnusable(string[] needed, bool isExport)
     {
@@ -93,10 +166,20 @@ internal sealed record CsvHeader(long Line, string Delimiter, string[] Names, bo
         where !row.HasBadQuote
         let names = row.Cells.Select(Trim).Reverse().SkipWhile(string.IsNullOrEmpty).Reverse()
             .Select((name, i) => name.Length > 0 ? name : Unnamed(i))
-        let isPadded = row.Cells.Length > 1 && row.Text.Split(delimiter).Skip(1).All(cell => cell.StartsWith(' '))
-        select new CsvHeader(row.Line, delimiter, [.. names], isPadded);
+        select new CsvHeader(row.Line, delimiter, [.. names], HasPadding(row, delimiter));
 
     private static string Trim(string name) => name.TrimStart('\uFEFF').Trim();
 
     private static string Unnamed(int index) => $"(column {index + 1})";
+
+    [GeneratedRegex(@"\A[-+]?[0-9][-+0-9.,:/ TZ]*\z", RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex NumberOrTime { get; }
+
+    [GeneratedRegex(
+        @"\A([^@\s]+@[^@\s.]+\.[^@\s]+|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})\z",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex EmailOrUuid { get; }
+
+    [GeneratedRegex(@"\Asep=(?<delimiter>[^""\r\n])[\r\n]", RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex DelimiterLine { get; }
 }

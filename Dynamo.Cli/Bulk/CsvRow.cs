@@ -9,6 +9,9 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
 {
     public bool IsEmpty => !HasBadQuote && Array.TrueForAll(Cells, string.IsNullOrWhiteSpace);
 
+    /// <summary>Whether the row has a cell for each of that many columns, and only blank ones beyond them.</summary>
+    public bool Fills(int columns) => Cells.Length >= columns && Cells.Skip(columns).All(string.IsNullOrWhiteSpace);
+
     public static IEnumerable<CsvRow> Read(TextReader reader, string delimiter, bool trims)
     {
         var hasBadQuote = false;

@@ -24,9 +24,27 @@ internal sealed record FileLayout(params string[] Key)
 
     public int? HeaderLine { get; init; }
 
+    /// <summary>The names of the columns of a CSV file without a header. None: the file has a header.</summary>
+    public string[] Columns { get; init; } = [];
+
     public bool IsExport => Key.Length == 0;
 
     public bool StoresWholeRecords => !IsExport && Value is null;
+
+    /// <summary>The columns that a CSV file must have.</summary>
+    public string[] NeededColumns => IsExport
+        ? [Fields.Key, Fields.Value]
+        : [.. Key, .. Sort.Select(sort => sort.Path).Append(Value).OfType<string>()];
+
+    /// <returns>Null if <see cref="Columns"/> fits the other options.</returns>
+    public string? WhyNotColumns()
+    {
+        if (Columns is []) return null;
+        if (HeaderLine is not null) return "--columns is for a file without a header, so omit --header-line";
+        if (Columns.Contains("")) return "--columns has an empty name: expected a list such as id,name,email";
+        var twice = Columns.CountBy(name => name).FirstOrDefault(name => name.Value > 1).Key;
+        return twice is null ? null : $"--columns has the name '{twice}' twice";
+    }
 
     /// <param name="field">Looks up one part of the key in a record.</param>
     /// <exception cref="BadRecordException">Other parts could give the same key, as (a:b, c) and (a, b:c).</exception>

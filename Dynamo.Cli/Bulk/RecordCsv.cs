@@ -39,7 +39,7 @@ internal static partial class RecordCsv
         var type = Text(Fields.Type);
         var first = new RecordValue(
             type is null ? Bytes(Fields.Value) : default,
-            type is null ? null : JsonValues.Parse(Text(Fields.Value) ?? "null", json => json.Data(type)),
+            type is null ? null : ParseData(Text(Fields.Value) ?? "null", type),
             Text(Fields.ContentType),
             Text(Fields.ContentEncoding),
             RecordJson.ParseTime(Text(Fields.Expires)));
@@ -57,6 +57,11 @@ internal static partial class RecordCsv
     /// <summary>Whether an export could have written this cell as an escape: '007, but not 'tis.</summary>
     public static bool IsEscaped(string cell) => cell.StartsWith(Binary, StringComparison.Ordinal)
         || (cell.StartsWith('\'') && NeedsApostrophe.IsMatch(cell.AsSpan(1)));
+
+    // A spreadsheet saves true as TRUE, which is not JSON.
+    private static DynamoData ParseData(string text, string type) => type == "flag" && bool.TryParse(text, out var isOn)
+        ? new FlagData(isOn)
+        : JsonValues.Parse(text, json => json.Data(type));
 
     private static string Escape(string? text) => Escape(Encoding.UTF8.GetBytes(text ?? ""));
 

@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Text.Json;
+using Dynamo.Cli.Options;
 using Dynamo.Client;
 using Dynamo.Client.DataTypes;
 using Dynamo.Core.Ring;
@@ -9,9 +9,6 @@ namespace Dynamo.Cli.Bulk;
 /// <summary>The export format as JSON. A key's first value is inline, and any others are in "siblings".</summary>
 internal static class RecordJson
 {
-    private static readonly string[] TimeFormats =
-        ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
-
     public static void Write(Utf8JsonWriter json, KeyRecord record)
     {
         json.WriteStartObject();
@@ -61,7 +58,7 @@ internal static class RecordJson
 
     public static DateTimeOffset? ParseTime(string? text) =>
         text is null ? null
-        : DateTimeOffset.TryParseExact(text, TimeFormats, null, DateTimeStyles.AssumeUniversal, out var time) ? time
+        : TimeSyntax.Default.ParseWritten(text) is { Kind: DateTimeKind.Utc } time ? new DateTimeOffset(time)
         : throw new BadRecordException($"expires must be a time with a zone, as 2030-01-31T12:00:00Z (got '{text}')");
 
     private static void WriteValue(Utf8JsonWriter json, RecordValue value)

@@ -35,7 +35,8 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
         var start = input.Head(input.Head(8).Trim() is "" or "{" ? 4096 : 8).TrimStart();
         if (start.StartsWith("$ion_1_0", StringComparison.Ordinal))
             throw new InvalidDataException("this is Amazon Ion: export the table as DynamoDB JSON");
-        var format = layout.Format ?? (start is [] or ['{' or '[', ..] ? FileFormat.JsonLines : FileFormat.Csv);
+        var looksLikeJson = layout.Columns is [] && start is [] or ['{' or '[', ..];
+        var format = layout.Format ?? (looksLikeJson ? FileFormat.JsonLines : FileFormat.Csv);
         // Twice the largest value leaves room for read-ahead and quoting.
         if (layout.StoresWholeRecords) input.MaxRecordMiB = 2 * MaxValueMiB * input.Encoding.GetByteCount("a");
         if (format == FileFormat.Csv)
@@ -43,6 +44,7 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
             if (layout.Array is not null) throw new InvalidDataException("--array applies to JSON, but this is CSV");
             return Bounded(ReadCsv(), "is a quote not closed?");
         }
+        if (layout.Columns is not []) throw new InvalidDataException("--columns applies to CSV, but this is JSON");
         const string notClosed = "is a quote or bracket not closed?";
         if (layout.Array is not null && start is []) throw new InvalidDataException("the file is empty, so it has no array");
         if (layout.Array is { } path) return Bounded(ReadJson(new RecordsInField(path), allowsManyRoots: true), notClosed);
@@ -151,6 +153,7 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
         var header = CsvHeader.Find(head, layout);
         if (header.Names.Any(name => name.Contains(TextInput.Undecodable)))
             throw new InvalidDataException($"the header is {WrongEncoding()}");
+        if (header.DataWarning(layout) is { } warning) warn(warning);
         var (isComplete, hasSortColumn) = (header.IsCompleteExport(), header.HasSortColumn());
         if (layout.IsExport && header.Has(Fields.Sort) && !hasSortColumn)
             warn($"the column 'sort' is ignored; if it holds sort keys, rename 'siblings' to '{Fields.OtherSiblings}'");

@@ -45,6 +45,9 @@ internal sealed class ImportCommand
     private readonly Option<int?> _headerLine =
         CommandLine.Number("--header-line", "The line of the CSV header. Default: detected.");
 
+    private readonly Option<string?> _columns =
+        Text("--columns", "Names the columns of a CSV file that has no header, such as id,name,email.");
+
     private readonly Option<string?> _encoding =
         Text("--encoding", "A legacy encoding, such as windows-1252. UTF-8 and UTF-16 are detected.");
 
@@ -70,8 +73,8 @@ internal sealed class ImportCommand
         var command = new Command("import", description) { _files };
         Option[] options =
         [
-            _key, _keySeparator, .. _sort.All, _value, _array, _bucket, _delimiter, _headerLine, _encoding, _ttl,
-            _maxErrors, _w,
+            _key, _keySeparator, .. _sort.All, _value, _array, _bucket, _delimiter, _headerLine, _columns,
+            _encoding, _ttl, _maxErrors, _w,
         ];
         foreach (var option in options) command.Options.Add(option);
         _bulk.AddTo(command).SetAction(RunAsync);
@@ -123,6 +126,7 @@ internal sealed class ImportCommand
         Array = parsed.GetValue(_array),
         Delimiter = parsed.GetValue(_delimiter),
         HeaderLine = parsed.GetValue(_headerLine),
+        Columns = parsed.GetValue(_columns)?.Split(',', StringSplitOptions.TrimEntries) ?? [],
     };
 
     private string? UsageError(ParseResult parsed, string[] files)
@@ -132,6 +136,7 @@ internal sealed class ImportCommand
         if (parsed.GetValue(_keySeparator) is "") return "--key-separator must not be empty";
         if (parsed.GetValue(_array) is "") return "--array must not be empty";
         if (parsed.GetValue(_headerLine) is < 1 and var line) return $"--header-line must be at least 1 (got {line})";
+        if (Layout(parsed).WhyNotColumns() is { } reason) return reason;
         if (parsed.GetValue(_value) is not null && Layout(parsed).IsExport) return "--value requires --key";
         if (Layout(parsed) is { Sort: not [], IsExport: true }) return "--sort requires --key";
         if (parsed.GetValue(_delimiter) is not (null or [not ('"' or '\r' or '\n')]))

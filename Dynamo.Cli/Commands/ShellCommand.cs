@@ -3,16 +3,21 @@ using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Cli.Shell;
+using Dynamo.Client;
+using Dynamo.Core.Membership;
 
 namespace Dynamo.Cli.Commands;
 
 /// <summary>`dynamo shell`.</summary>
 internal static class ShellCommand
 {
-    private const string Use = "use";
+    private const string Use = ShellLines.Use;
     private const string UseHelp = "'use BUCKET' sets the bucket of the commands that follow, except those of 'admin'.";
 
     private static readonly string[] Ends = ["exit", "quit"];
+
+    // The line cannot be edited while Tab waits for the cluster.
+    private static readonly TimeSpan CompletionTimeout = TimeSpan.FromSeconds(3);
 
     /// <param name="root">The commands that the shell runs.</param>
     public static Command Create(RootCommand root)
@@ -35,9 +40,21 @@ internal static class ShellCommand
             if (parsed.GetValue(timeout) is { } limit) given.Add(("--timeout", limit));
             if (parsed.GetValue(json)) given.Add(("--json", null));
             Connections.AreKept = true;
-            return await RunAsync(root, new ShellLines(root), new ShellDefaults(root, given), cancellation);
+            var completion = new ShellCompletion(root, () => BlockingCalls.Run(
+                () => ListBucketsAsync(token => CommandLine.ContactsAsync(parsed, dir, contact, token))));
+            return await RunAsync(root, new ShellLines(completion), new ShellDefaults(root, given), cancellation);
         });
         return command;
+    }
+
+    private static async Task<List<string>> ListBucketsAsync(
+        Func<CancellationToken, Task<IReadOnlyList<NodeAddress>>> findContacts)
+    {
+        using var limit = new CancellationTokenSource(CompletionTimeout);
+        var contacts = await findContacts(limit.Token);
+        var options = new DynamoClientOptions { Contacts = [.. contacts], Tls = TlsFromEnvironment.Read() };
+        var dynamo = await Connections.ClientAsync(options, limit.Token);
+        return await dynamo.ListBucketsAsync(cancellation: limit.Token).ToListAsync(limit.Token);
     }
 
     /// <returns>The exit status of the last command or, for a script, of the last one that failed.</returns>

@@ -113,7 +113,7 @@ internal sealed class LineEditor(string prompt, List<string> history, Func<strin
     private void Complete()
     {
         var before = _text.ToString(0, _cursor);
-        var word = before[(before.LastIndexOf(' ') + 1)..];
+        var word = before[ShellWords.StartOfLast(before)..];
         string[] candidates = [.. completions(before).Where(c => c.StartsWith(word, StringComparison.Ordinal)).Distinct().Order(StringComparer.Ordinal)];
         if (candidates.Length == 0) return;
         var shared = candidates.Aggregate((a, b) => a[..a.Zip(b).TakeWhile(p => p.First == p.Second).Count()]);

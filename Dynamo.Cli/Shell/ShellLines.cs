@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Dynamo.Cli.Input;
 using Dynamo.Cli.Output;
 
@@ -10,6 +9,9 @@ internal sealed class ShellLines
     /// <summary>The name of the command that runs a shell.</summary>
     public const string Command = "shell";
 
+    /// <summary>The name of the shell's own command that sets the bucket.</summary>
+    public const string Use = "use";
+
     private const string Prompt = "dynamo> ";
     private const int MaxHistory = 1000;
     private static readonly string HistoryFile = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".dynamo_history");
@@ -18,8 +20,7 @@ internal sealed class ShellLines
     private readonly TextInput? _script;
     private CancellationTokenSource? _running;
 
-    /// <param name="root">The commands, for completion.</param>
-    public ShellLines(RootCommand root)
+    public ShellLines(ShellCompletion completion)
     {
         if (Console.IsInputRedirected)
         {
@@ -28,7 +29,7 @@ internal sealed class ShellLines
             Console.SetIn(_script.Reader);
         }
         if (!IsTerminal) return;
-        _editor = new LineEditor(Prompt, _history, text => root.Parse(text).GetCompletions(text.Length).Select(c => c.Label));
+        _editor = new LineEditor(Prompt, _history, completion.Of);
         LoadHistory();
         Console.CancelKeyPress += OnInterrupt;
         Console.Out.WriteLine(

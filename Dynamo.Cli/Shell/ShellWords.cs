@@ -49,6 +49,14 @@ internal static class ShellWords
         return [.. words];
     }
 
+    /// <summary>Writes a text as one word without quotes.</summary>
+    public static string Escape(string text) =>
+        string.Concat(text.Select(c => c is ' ' or '"' or '\'' ? $"\\{c}" : $"{c}"));
+
+    /// <summary>The place after the last space that no backslash escapes.</summary>
+    public static int StartOfLast(string line) =>
+        line.Replace("\\ ", "__", StringComparison.Ordinal).LastIndexOf(' ') + 1;
+
     private static int? EndOfJsonString(string line, int start)
     {
         for (var i = start + 1; i < line.Length; i += line[i] == '\\' ? 2 : 1)
