@@ -16,6 +16,9 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
     /// <summary>The names come from --columns, and not from the file.</summary>
     private bool IsGiven { get; init; }
 
+    /// <summary>With --columns, the line of the first record if that looks like a title.</summary>
+    private long? TitleLine { get; init; }
+
     /// <param name="head">The start of the file.</param>
     /// <exception cref="InvalidDataException">There is no usable header.</exception>
     public static CsvHeader Find(string head, FileLayout layout)
@@ -31,21 +34,22 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
         var header = match is null ? rows.MaxBy(row => row.Names.Length)! : HeaderAbove(match, rows) ?? match;
         if (header.WhyUnusable(needed, layout.IsExport) is { } cause)
         {
-            var title = match?.Line > header.Line ? $"if that is a title, pass --header-line {match.Line}; " : "";
-            throw new InvalidDataException(
-                $"{cause}; line {header.Line} has: {Fields.List(header.Names)} ({title}{NoHeaderAdvice})");
+            var advice = match?.Line > header.Line ? $" (if that is a title, pass --header-line {match.Line})" : "";
+            if (!needed.Any(header.Has)) advice += $"; {NoHeaderAdvice}";
+            throw new InvalidDataException($"{cause}; line {header.Line} has: {Fields.List(header.Names)}{advice}");
         }
         if (header.Names.CountBy(name => name).FirstOrDefault(name => name.Value > 1).Key is { } twice)
         {
             throw new InvalidDataException(
-                $"the header on line {header.Line} has the column '{twice}' twice ({NoHeaderAdvice})");
+                $"the header on line {header.Line} has the column '{twice}' twice; {NoHeaderAdvice}");
         }
         return header;
     }
 
-    /// <summary>A warning if a detected header may be the first record; null if it looks like a header.</summary>
-    public string? DataWarning(FileLayout layout)
+    /// <summary>A warning if the header may be a record, or the first record a title; otherwise null.</summary>
+    public string? Warning(FileLayout layout)
     {
+        if (TitleLine is { } title) return $"line {title} looks like a title, but --columns makes it a record";
         if (IsGiven || layout.HeaderLine is not null) return null;
         // Numbers and dates are usual names of other columns than the key, as in country,2029,2030.
         var keyNames = layout.Key.Select(key => Names[IndexOf(key)]);
@@ -108,11 +112,17 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
         var first = Array.Find(rows, row => row.Fills(count));
         if (first is null && rows is [var misfit, ..])
         {
-            throw new InvalidDataException(
-                $"the cells of line {misfit.Line} do not match --columns: expected {count} (got {misfit.Cells.Length})");
+            throw new InvalidDataException($"the cells of line {misfit.Line} do not match --columns: "
+                + $"expected {count} (got {misfit.Cells.Length})");
         }
         var isPadded = first is not null && HasPadding(first, delimiter);
-        var header = new CsvHeader(line, delimiter, layout.Columns, isPadded) { IsGiven = true };
+        var header = new CsvHeader(line, delimiter, layout.Columns, isPadded)
+        {
+            IsGiven = true,
+            // A spreadsheet fills the row of a title with empty cells.
+            TitleLine = rows is [var top, var next, ..] && top.Fills(count) && top.Fills(1) && !next.Fills(1)
+                ? top.Line : null,
+        };
         if (header.WhyUnusable(layout.NeededColumns, layout.IsExport) is not { } cause) return header;
         throw new InvalidDataException($"{cause}; --columns has: {Fields.List(header.Names)}");
     }

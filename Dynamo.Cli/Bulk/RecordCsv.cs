@@ -36,7 +36,7 @@ internal static partial class RecordCsv
     /// <param name="cell">Looks up a cell by its column's name.</param>
     public static KeyRecord Read(Func<string, string> cell, bool hasSortColumn)
     {
-        var type = Text(Fields.Type);
+        var type = Text(Fields.Type)?.Trim().ToLowerInvariant();
         var first = new RecordValue(
             type is null ? Bytes(Fields.Value) : default,
             type is null ? null : ParseData(Text(Fields.Value) ?? "null", type),

@@ -40,7 +40,8 @@ internal sealed class ShellCompletion(RootCommand root, Func<IReadOnlyList<strin
         }
         if (words is [ShellLines.Use, Placeholder]) return true;
         return Invocation.Parse(root, words).CommandResult.Children
-            .Where(part => part is OptionResult { Option.Name: "--bucket" } or ArgumentResult { Argument.Name: "bucket" })
+            .Where(part => part is OptionResult { Option.Name: "--bucket" }
+                or ArgumentResult { Argument.Name: "bucket" })
             .Any(part => part.Tokens is [{ Value: Placeholder }]);
     }
 
@@ -51,7 +52,8 @@ internal sealed class ShellCompletion(RootCommand root, Func<IReadOnlyList<strin
         {
             return listBuckets().Where(name => TerminalText.Line(name) == name);
         }
-        catch (Exception e) when (e is DynamoException or UsageException or FailedException or OperationCanceledException)
+        catch (Exception e)
+            when (e is DynamoException or UsageException or FailedException or OperationCanceledException)
         {
             return [];
         }

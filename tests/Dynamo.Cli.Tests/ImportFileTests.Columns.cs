@@ -36,6 +36,17 @@ public sealed partial class ImportFileTests
         Assert.EndsWith(error, Assert.Throws<InvalidDataException>(() => Read(text, layout)).Message);
     }
 
+    [Theory]
+    [InlineData("Customers,\n1,Ann", 1)]
+    [InlineData("1,\n2,", 0)]
+    [InlineData("1,Ann\n2,", 0)]
+    public void A_first_record_that_looks_like_a_title_is_reported(string text, int count)
+    {
+        var warnings = new List<string>();
+        Assert.Equal(2, Rows(text, Headerless, warnings.Add).Count(row => row.Record is not null));
+        Assert.Equal(count, warnings.Count);
+    }
+
     [Fact]
     public void Json_has_no_columns()
     {
@@ -76,11 +87,11 @@ public sealed partial class ImportFileTests
         Assert.Contains("--columns", Assert.Throws<InvalidDataException>(() => Read(text, new(key))).Message);
 
     [Theory]
-    [InlineData("TRUE", true)]
-    [InlineData("False", false)]
-    public void A_flag_may_be_spelled_as_a_spreadsheet_saves_it(string cell, bool isOn)
+    [InlineData("TRUE,flag", true)]
+    [InlineData("False, Flag ", false)]
+    public void A_flag_may_be_spelled_as_a_spreadsheet_saves_it(string cells, bool isOn)
     {
-        var row = Assert.Single(Rows($"key,value,type\nk,{cell},flag", new FileLayout(), Assert.Fail));
+        var row = Assert.Single(Rows($"key,value,type\nk,{cells}", new FileLayout(), Assert.Fail));
         Assert.Equal(new FlagData(isOn), row.Record?.Values[0].Data);
     }
 

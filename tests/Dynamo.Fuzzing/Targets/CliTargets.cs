@@ -41,7 +41,7 @@ internal static class CliTargets
         Words = [.. new[] { "null", "[", "]", "{", "}", "..", "/", "\\u0000", "[::1]:1", "\"name\":\"..\"" }.Select(ByteNotes.Text)],
     };
 
-    /// <summary>A file for `dynamo import`: an export, or rows with the key "id".</summary>
+    /// <summary>A file for `dynamo import`: an export, or rows with the key "id". A leading 7: no header.</summary>
     public static readonly Target ImportFiles = new("import-files", input =>
     {
         try
@@ -49,6 +49,7 @@ internal static class CliTargets
             using var text = new TextInput(new MemoryStream(input));
             var layout = new FileLayout(input.AsSpan().IndexOf("id"u8) < 0 ? [] : ["id"])
             {
+                Columns = input is [(byte)'7', ..] ? ["id", "v"] : [],
                 Array = input.AsSpan().IndexOf("rows"u8) < 0 ? null : "page.rows",
             };
             var rows = new RecordReader(text, layout, _ => { }).Read().ToList();
@@ -66,6 +67,7 @@ internal static class CliTargets
         """[{"id":{"$oid":"a1"}},{"id":{"$binary":{"base64":"AA==","subType":"04"}}}]""", "{\n\"id\":1}{\"id\":2}",
         """{"Item":{"id":{"N":"1"},"m":{"M":{"l":{"L":[{"NS":["2"]},{"NULL":true}]}}}}}""", "key,value\n'1,'a",
         """{"old":[[1]],"page":{"n":2,"rows":[{"id":1},{"id":2}]}}""",
+        "7;id\n8;\"a;b\"\n",
         "title\r\nid;name\r\n1;\"a\"\"b\"\r\n", "{\"id\":1}\n{\"id\":\"\\ud83d\\ude00\"}",
     }.Select(ByteNotes.Text))
     {
