@@ -1,3 +1,5 @@
+using Dynamo.Tests.Checker;
+
 namespace Dynamo.Cluster.Tests.Worlds;
 
 /// <summary>Says which circumstances can explain a failure.</summary>
@@ -24,6 +26,14 @@ internal sealed record Failure(string Subject, double Start, double End, Failure
 {
     /// <summary>An admin command may need every node, and a request needs only its quorum.</summary>
     public bool IsCommand { get; init; }
+
+    /// <summary>The workload's request that failed. Null: a command or another step failed.</summary>
+    public Operation? Request { get; init; }
+
+    /// <summary>What two runs have in common if they meet the same failure: no key, number or port.</summary>
+    public (FailureClass Class, string Subject) Kind => (Class, Request is { } request
+        ? $"{request.Verb} {request.Key.Bucket}"
+        : string.Join(' ', Subject.Split(' ').Where(word => !word.Any(char.IsAsciiDigit))));
 
     /// <summary>Classifies a failure that a retry may cure.</summary>
     public static FailureClass ClassOf(string message)

@@ -7,6 +7,8 @@ internal readonly record struct QueueSample(double At, double PerCpu);
 internal sealed class RunQueue : IDisposable
 {
     private const string Runnable = "procs_running ";
+    private const double IdleQueue = 0.5;
+    private const int MaxIdleWaitSeconds = 30;
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     private readonly List<QueueSample> _samples = [];
     private readonly ManualResetEventSlim _over = new(initialState: false, spinCount: 0);
@@ -21,6 +23,19 @@ internal sealed class RunQueue : IDisposable
         })
         { IsBackground = true };
         _sampler.Start();
+    }
+
+    /// <summary>Waits until other programs leave most of the machine free for a whole second.</summary>
+    /// <returns>False if they have not within half a minute.</returns>
+    public static async Task<bool> AwaitIdleAsync()
+    {
+        for (var second = 0; second < MaxIdleWaitSeconds; second++)
+        {
+            using var queue = new RunQueue(() => 0);
+            await Task.Delay(TimeSpan.FromSeconds(1));
+            if (queue.Stop().Average(sample => sample.PerCpu) < IdleQueue) return true;
+        }
+        return false;
     }
 
     public IReadOnlyList<QueueSample> Stop()

@@ -2,30 +2,51 @@ using Dynamo.Tests.Checker;
 
 namespace Dynamo.Cluster.Tests.Worlds;
 
+/// <summary>A failure that a starved machine explains.</summary>
+internal sealed record StarvedFailure(Failure Failure, string Evidence)
+{
+    public override string ToString() => $"{Failure} ({Evidence})";
+}
+
 /// <summary>The result of a world.</summary>
 /// <param name="Faults">Broken rules, and the failures that nothing explains.</param>
-/// <param name="Unjudged">The failures that a starved machine explains, each with the evidence.</param>
+/// <param name="Unjudged">The failures that a starved machine explains.</param>
 /// <param name="Summary">The world's length, requests and run queue.</param>
-internal sealed record Verdict(IReadOnlyList<string> Faults, IReadOnlyList<string> Unjudged, Tally Tally, string Summary)
+internal sealed record Verdict(
+    IReadOnlyList<string> Faults, IReadOnlyList<StarvedFailure> Unjudged, Tally Tally, string Summary)
 {
     // The limits of a key that the workload may exceed: its siblings' bytes, and the races of one conditional write.
     private static readonly string[] StatedLimits = ["dynamo.limits.record-bytes", "changed during each of"];
 
     public bool HasPassed => Faults.Count == 0 && Unjudged.Count == 0;
 
+    public bool IsJudged => Faults.Count > 0 || Unjudged.Count == 0;
+
     public string Result => Faults.Count > 0 ? "FAILED" : Unjudged.Count > 0 ? "not judged" : "passed";
+
+    /// <summary>The verdict of a world's second run. A delay that the first run had too is a fault.</summary>
+    public Verdict After(Verdict first)
+    {
+        var earlier = first.Unjudged.Select(starved => starved.Failure.Kind).ToHashSet();
+        var byRepeat = Unjudged.ToLookup(starved => earlier.Contains(starved.Failure.Kind));
+        return this with
+        {
+            Faults = [.. Faults, .. byRepeat[true].Select(starved => $"{starved}, as in the first run")],
+            Unjudged = [.. byRepeat[false]],
+        };
+    }
 
     public static Verdict Of(Logbook logbook, History history, IReadOnlyList<QueueSample> queue)
     {
         var requests = history.Operations;
-        var starvation = new Starvation(queue, [.. logbook.NodeLog], [.. requests.Select(o => (o.Start, o.End))]);
+        var starvation = new Starvation(queue, [.. logbook.NodeLog], requests);
         List<string> faults = [.. logbook.Violations.Select(violation => $"{violation}")];
-        List<string> unjudged = [];
+        List<StarvedFailure> unjudged = [];
         var inOutages = 0;
         foreach (var failure in logbook.Failures.Concat(FailuresOf(requests)).OrderBy(failure => failure.End))
         {
             if (logbook.Outages.Any(outage => outage.Explains(failure))) inOutages++;
-            else if (starvation.EvidenceFor(failure) is { } evidence) unjudged.Add($"{failure} ({evidence})");
+            else if (starvation.EvidenceFor(failure) is { } evidence) unjudged.Add(new(failure, evidence));
             else faults.Add($"{failure}");
         }
         // An outage may explain a failed command, but a world that has skipped its checks must not pass.
@@ -40,5 +61,5 @@ internal sealed record Verdict(IReadOnlyList<string> Faults, IReadOnlyList<strin
         from o in requests
         where o is { Ending: Ending.Unknown or Ending.NoEffect, Error: not null }
         where !StatedLimits.Any(limit => o.Error!.Contains(limit, StringComparison.Ordinal))
-        select new Failure($"{o.Verb} {o.Key}", o.Start, o.End, Failure.ClassOf(o.Error!), o.Error!);
+        select new Failure($"{o.Verb} {o.Key}", o.Start, o.End, Failure.ClassOf(o.Error!), o.Error!) { Request = o };
 }

@@ -22,6 +22,7 @@ public sealed class VerdictTests
     public void Starvation_needs_both_a_delay_and_a_long_run_queue(string error, double seconds, double queue, string result)
     {
         Request(10, 10 + seconds, error);
+        SlowNeighbour(10);
         Assert.Equal(result, ResultWith(_ => queue));
     }
 
@@ -29,7 +30,40 @@ public sealed class VerdictTests
     public void A_long_run_queue_at_another_time_explains_nothing()
     {
         Request(10, 13, Timeout);
+        SlowNeighbour(10);
         Assert.Equal(Failed, ResultWith(at => at < 9 ? Busy : Idle));
+    }
+
+    [Theory]
+    [InlineData(2, 1, NotJudged)]
+    [InlineData(1, 2, Failed)]
+    [InlineData(0, 0, Failed)]
+    public void Starvation_needs_most_unrelated_requests_to_be_slow(int slow, int fast, string result)
+    {
+        Request(10, 13, Timeout);
+        for (var i = 0; i < slow; i++) SlowNeighbour(11);
+        for (var i = 0; i < fast; i++) Request(11, 11.01, error: null, "other");
+        Assert.Equal(result, ResultWith(_ => Busy));
+    }
+
+    [Theory]
+    [InlineData("key", 11)]
+    [InlineData("key/item", 11)]
+    [InlineData("other", 14)]
+    public void A_slow_request_of_the_same_collection_or_at_another_time_is_no_evidence(string name, double start)
+    {
+        Request(10, 13, Timeout);
+        Request(start, start + 1, error: null, name);
+        Assert.Equal(Failed, ResultWith(_ => Busy));
+    }
+
+    [Fact]
+    public void A_pause_beside_fast_requests_explains_nothing()
+    {
+        _logbook.NodeLog.Enqueue(new(9, "n1", "this node was paused for 1400 ms"));
+        Request(8, 8.01, error: null, "other");
+        Request(10, 10.1, Timeout);
+        Assert.Equal(Failed, ResultWith(_ => Busy));
     }
 
     [Theory]
@@ -39,6 +73,7 @@ public sealed class VerdictTests
     public void A_recent_pause_on_a_busy_machine_explains_a_prompt_failure(double reportedAt, double queue, string result)
     {
         _logbook.NodeLog.Enqueue(new(reportedAt, "n1", "WARN  gossiper: this node was paused for 1400 ms: ignoring heartbeats"));
+        SlowNeighbour(reportedAt - 1);
         Request(10, 10.1, "1 of the 2 needed answered");
         Assert.Equal(result, ResultWith(_ => queue));
     }
@@ -49,6 +84,7 @@ public sealed class VerdictTests
     public void Slow_requests_explain_only_a_lowered_limit(string error, string result)
     {
         Request(8, 9, error: null);
+        SlowNeighbour(8);
         Request(10, 10.1, error);
         Assert.Equal(result, ResultWith(_ => Busy));
     }
@@ -69,6 +105,7 @@ public sealed class VerdictTests
     {
         _logbook.Outages.Enqueue(new(0, FailsRequests: true));
         _logbook.Failures.Enqueue(new("dynamo admin grant", 10, 15, FailureClass.Permanent, "status 2"));
+        SlowNeighbour(10);
         Assert.Equal(Failed, ResultWith(_ => Busy));
     }
 
@@ -76,6 +113,7 @@ public sealed class VerdictTests
     public void A_broken_rule_fails_a_starved_world()
     {
         Request(10, 13, Timeout);
+        SlowNeighbour(10);
         _logbook.Judge(Rule.Durable, holds: false, "a write is lost");
         Assert.Equal(Failed, ResultWith(_ => Busy));
     }
@@ -87,9 +125,11 @@ public sealed class VerdictTests
         Assert.Equal(Failed, ResultWith(_ => Idle));
     }
 
-    private void Request(double start, double end, string? error)
+    private void SlowNeighbour(double start) => Request(start, start + 0.4, error: null, "other");
+
+    private void Request(double start, double end, string? error, string name = "key")
     {
-        var get = _history.Begin(new Operation(Verb.Get, new Key(Workload.Plain, "key")));
+        var get = _history.Begin(new Operation(Verb.Get, new Key(Workload.Plain, name)));
         get.Start = start;
         get.End = end;
         get.Ending = error is null ? Ending.Ok : Ending.NoEffect;

@@ -226,7 +226,8 @@ internal sealed class World : IAsyncDisposable
     {
         Directory.CreateDirectory(folder);
         await WriteAsync(
-            "verdict.txt", [$"{_draw}", .. verdict.Faults, .. verdict.Unjudged.Select(text => $"not judged: {text}")]);
+            "verdict.txt",
+            [$"{_draw}", .. verdict.Faults, .. verdict.Unjudged.Select(delay => $"not judged: {delay}")]);
         await WriteAsync("history.txt", _history.Operations.Select(operation => $"{operation}"));
         await WriteAsync("commands.txt", _logbook.Events);
         await WriteAsync("run-queue.txt", samples.Select(sample => $"{sample.At:0.000} {sample.PerCpu:0.0}"));

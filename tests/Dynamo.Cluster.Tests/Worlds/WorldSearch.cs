@@ -11,6 +11,11 @@ internal sealed partial class WorldSearch(IReadOnlyDictionary<string, string> fo
 {
     private const int MaxKinds = 8;
 
+    /// <summary>Runs one world, and keeps it in the given folder unless it passes.</summary>
+    public Func<WorldDraw, string, Task<Verdict>> RunWorld { get; init; } = World.RunAsync;
+
+    public Func<Task<bool>> AwaitIdleMachine { get; init; } = RunQueue.AwaitIdleAsync;
+
     /// <param name="time">No world begins later than this.</param>
     /// <returns>The number of worlds that failed.</returns>
     public async Task<int> RunAsync(int firstSeed, int count, TimeSpan time)
@@ -19,30 +24,53 @@ internal sealed partial class WorldSearch(IReadOnlyDictionary<string, string> fo
         List<Verdict> verdicts = [];
         if (OldProgramsFactAttribute.Folder is null)
             print("skipped: no programs of the previous release are given, so an upgrade only restarts the nodes");
-        do verdicts.Add(await RunAsync(firstSeed + verdicts.Count));
+        var repeated = 0;
+        do
+        {
+            var seed = firstSeed + verdicts.Count;
+            var first = await RunAsync(seed);
+            var second = first.IsJudged ? null : await RepeatAloneAsync(seed, first);
+            if (second is not null) repeated++;
+            verdicts.Add(second ?? first);
+        }
         while (verdicts.Count < count && clock.Elapsed < time);
         var tally = Tally.Sum(verdicts.Select(verdict => verdict.Tally.Counts));
         var judged = Enum.GetValues<Rule>().Except(tally.IdleRules).Select(rule => $"{rule} {tally.CountOf(rule)}");
         print($"judged: {string.Join(", ", judged)}");
         var failed = verdicts.Count(verdict => verdict.Faults.Count > 0);
         var passed = verdicts.Count(verdict => verdict.HasPassed);
-        print($"{verdicts.Count} worlds, {passed} passed, {failed} failed, {verdicts.Count - passed - failed} not judged");
+        var unjudged = verdicts.Count - passed - failed;
+        print($"{verdicts.Count} worlds, {passed} passed, {failed} failed, {unjudged} not judged, {repeated} repeated");
         return failed;
     }
 
-    public async Task<Verdict> RunAsync(int seed)
+    /// <param name="first">The verdict of the first run, if this is the second.</param>
+    public async Task<Verdict> RunAsync(int seed, Verdict? first = null)
     {
         var draw = new WorldDraw(seed, forced);
         var folder = Path.GetFullPath(Path.Combine(keep, $"world-{seed}-{DateTime.UtcNow:yyyyMMdd-HHmmss}"));
         print($"world {seed}: {draw}");
-        var verdict = await World.RunAsync(draw, folder);
+        var verdict = await RunWorld(draw, folder);
+        if (first is not null) verdict = verdict.After(first);
         print($"  {verdict.Result}: {verdict.Summary}");
         PrintKinds("FAULT", verdict.Faults);
-        PrintKinds("starved", verdict.Unjudged);
+        PrintKinds("starved", verdict.Unjudged.Select(starved => $"{starved}"));
         if (verdict.HasPassed) return verdict;
         print($"  history, logs and settings: {folder}");
         print($"  the same world: {CommandFor(seed)}");
         return verdict;
+    }
+
+    // Returns null if other programs keep the machine busy, because they could cause the same delay again.
+    private async Task<Verdict?> RepeatAloneAsync(int seed, Verdict first)
+    {
+        if (!await AwaitIdleMachine())
+        {
+            print("  not repeated: other programs keep the machine busy");
+            return null;
+        }
+        print("  repeating it alone");
+        return await RunAsync(seed, first);
     }
 
     private string CommandFor(int seed) =>
