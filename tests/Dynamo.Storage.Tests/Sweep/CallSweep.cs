@@ -20,15 +20,15 @@ internal static partial class CallSweep
         var cases = new List<SweepCase>();
         foreach (var call in Enum.GetValues<Call>().Skip(1))
         {
-            await RunAsync(engine, call, int.MaxValue, lasts: false, Error.None);
-            Assert.True(faults_calls() > 0, $"no {call} call was intercepted");
+            var (_, calls) = await RunAsync(engine, call, int.MaxValue, lasts: false, Error.None);
+            Assert.True(calls > 0, $"no {call} call was intercepted");
             cases.AddRange(
-                from nth in Enumerable.Range(1, faults_calls())
+                from nth in Enumerable.Range(1, calls)
                 from lasts in (bool[])[false, true]
                 from error in call == Call.Read ? [Error.EIO] : (Error[])[Error.EIO, Error.ENOSPC]
                 select new SweepCase(
                     $"{engine} {call} {nth} {error} {(lasts ? "until lifted" : "once")}",
-                    () => RunAsync(engine, call, nth, lasts, error)));
+                    async () => (await RunAsync(engine, call, nth, lasts, error)).Outcome));
         }
         return cases;
     }
@@ -44,9 +44,9 @@ internal static partial class CallSweep
             batch.Values.Byte(7);
             batch.Put(Table.Meta, [255]);
             rows.Write(batch, sync: true);
-            faults_arm(folder.At("MANIFEST"), Call.Sync, 1, 1, Error.EIO);
+            using var fault = new Fault(folder.At("MANIFEST"), Call.Sync, 1, 1, Error.EIO);
             Assert.Throws<StoreException>(() => rows.Compact(spareBytes: 0));
-            faults_lift();
+            fault.Lift();
             rows.SetCompactions(CompactionMode.Manual);
         }
         using var reopened = new RocksDbBackend(folder.Data, new(512 << 20), OpenMode.ReadOnly);
@@ -54,11 +54,12 @@ internal static partial class CallSweep
         return Task.FromResult("whole");
     });
 
-    private static async Task<string> RunAsync(string engine, Call call, int nth, bool lasts, Error error)
+    private static async Task<(string Outcome, int Calls)> RunAsync(
+        string engine, Call call, int nth, bool lasts, Error error)
     {
         using var temp = new TempFolder();
         using var on = new SteppedStore(engine, temp.At("data"));
-        faults_arm(temp.At("data"), call, nth, lasts ? int.MaxValue : nth, error);
+        using var fault = new Fault(temp.At("data"), call, nth, lasts ? int.MaxValue : nth, error);
         var failedSteps = 0;
         foreach (var step in Workload.Steps)
         {
@@ -67,24 +68,25 @@ internal static partial class CallSweep
                 await step(on);
             }
             // A background job can report the fault to a later step.
-            catch (StoreException) when (faults_calls() >= nth && ++failedSteps <= 2)
+            catch (StoreException) when (fault.Calls >= nth && ++failedSteps <= 2)
             {
-                Lift(on);
+                Lift(on, fault);
                 await step(on);
             }
         }
-        Lift(on);
+        Lift(on, fault);
         Check(on);
         on.Reopen();
         Check(on);
-        return faults_calls() < nth ? "not reached" : failedSteps > 0 ? "failed a step" : "absorbed";
+        var outcome = fault.Calls < nth ? "not reached" : failedSteps > 0 ? "failed a step" : "absorbed";
+        return (outcome, fault.Calls);
     }
 
     // The first recovery runs while the fault lasts.
-    private static void Lift(SteppedStore on)
+    private static void Lift(SteppedStore on, Fault fault)
     {
         on.CheckHealth();
-        faults_lift();
+        fault.Lift();
         on.CheckHealth();
     }
 
@@ -98,11 +100,29 @@ internal static partial class CallSweep
     }
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial void faults_arm(string folder, Call call, int first, int last, Error error);
+    private static partial nint faults_arm(string folder, Call call, int first, int last, Error error);
 
     [LibraryImport(Library)]
-    private static partial void faults_lift();
+    private static partial void faults_lift(nint fault);
 
     [LibraryImport(Library)]
-    private static partial int faults_calls();
+    private static partial int faults_calls(nint fault);
+
+    /// <summary>Counts the calls of one kind on the files under a path, and fails those from first to last.</summary>
+    private sealed class Fault : IDisposable
+    {
+        private readonly nint _handle;
+
+        public Fault(string path, Call call, int first, int last, Error error)
+        {
+            _handle = faults_arm(path, call, first, last, error);
+            Assert.True(_handle != 0, "faults.c has no free slot");
+        }
+
+        public int Calls => faults_calls(_handle);
+
+        public void Lift() => faults_lift(_handle);
+
+        public void Dispose() => Lift();
+    }
 }

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using Dynamo.Cluster.Tests;
 using Dynamo.Tests.Support;
 
@@ -8,14 +10,19 @@ namespace Dynamo.Storage.Tests.Sweep;
 internal sealed record SweepCase(string Name, Func<Task<string>> Run);
 
 /// <summary>The fault sweep (docs/internals/testing.md). Arguments: [cases per engine and sweep, or "all"] [part of a name].</summary>
-internal static class Program
+internal static partial class Program
 {
     private const string PreloadedVariable = "DYNAMO_SWEEP_PRELOADED";
+    private const string RocksDb = "rocksdb";
+
+    // A case spends most of its time waiting for its syncs.
+    private const int CasesInFlight = 16;
 
     public static async Task<int> Main(string[] args)
     {
         if (Environment.GetEnvironmentVariable(PreloadedVariable) is null)
             return await RunPreloadedAsync(args, Console.Out, CancellationToken.None);
+        AddThreads();
         var sample = int.TryParse(args.FirstOrDefault(), out var count) ? count : int.MaxValue;
         var filter = args.ElementAtOrDefault(1) ?? "";
         var failed = await RunAsync([CallSweep.OptionAfterManifestFailure], sample, filter);
@@ -28,25 +35,37 @@ internal static class Program
         return Math.Sign(failed);
     }
 
+    // Each case blocks a pool thread, and all stores of a process share RocksDB's threads for flushes and compactions.
+    private static void AddThreads()
+    {
+        ThreadPool.SetMinThreads(2 * CasesInFlight, 1);
+        var shared = rocksdb_create_default_env();
+        rocksdb_env_set_background_threads(shared, CasesInFlight);
+        rocksdb_env_set_high_priority_background_threads(shared, CasesInFlight);
+    }
+
     /// <returns>The number of cases that failed.</returns>
     private static async Task<int> RunAsync(List<SweepCase> all, int sample, string filter)
     {
         var cases = all.Where(c => c.Name.Contains(filter, StringComparison.Ordinal)).ToArray();
         new Random(1).Shuffle(cases);
-        var (outcomes, failed) = (new List<string>(), 0);
-        foreach (var (name, run) in cases.Take(sample))
+        var outcomes = new ConcurrentBag<string>();
+        var failed = 0;
+        var options = new ParallelOptions { MaxDegreeOfParallelism = CasesInFlight };
+        await Parallel.ForEachAsync(cases.Take(sample), options, async (sweepCase, cancellation) =>
         {
+            var (name, run) = sweepCase;
             try
             {
-                outcomes.Add(await Task.Run(run).WaitAsync(TimeSpan.FromMinutes(5)));
+                outcomes.Add(await Task.Run(run, cancellation).WaitAsync(TimeSpan.FromMinutes(5), cancellation));
             }
             catch (Exception e)
             {
-                failed++;
+                Interlocked.Increment(ref failed);
                 Console.WriteLine($"FAILED {name}: {e.GetType().Name}: {e.Message.ReplaceLineEndings(" ")}");
             }
-        }
-        var counts = string.Concat(outcomes.CountBy(outcome => outcome).Select(c => $", {c.Value} {c.Key}"));
+        });
+        var counts = string.Concat(outcomes.Order().CountBy(outcome => outcome).Select(c => $", {c.Value} {c.Key}"));
         Console.WriteLine($"{outcomes.Count + failed} of {all.Count} cases: {failed} wrong{counts}");
         return failed;
     }
@@ -70,4 +89,13 @@ internal static class Program
         await child.WaitForExitAsync(CancellationToken.None);
         return child.ExitCode;
     }
+
+    [LibraryImport(RocksDb)]
+    private static partial nint rocksdb_create_default_env();
+
+    [LibraryImport(RocksDb)]
+    private static partial void rocksdb_env_set_background_threads(nint env, int threads);
+
+    [LibraryImport(RocksDb)]
+    private static partial void rocksdb_env_set_high_priority_background_threads(nint env, int threads);
 }

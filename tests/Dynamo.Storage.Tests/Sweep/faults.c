@@ -1,37 +1,67 @@
-// Preloaded into the sweep's process: fails the nth libc call of one kind on the files of one folder.
+// Preloaded into the sweep's process: fails the nth libc call of one kind on the files of a folder.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 enum { NONE, READ, WRITE, SYNC, RENAME, OPEN };  // As the enum Call in CallSweep.cs.
 
-static char folder[4096];
-static atomic_int armed, calls, first, last, error;
+enum { SLOTS = 64 };
 
-void faults_arm(const char *path, int kind, int from, int to, int code) {
-    snprintf(folder, sizeof folder, "%s", path);
-    calls = 0, first = from, last = to, error = code, armed = kind;
+struct fault {
+    const char *folder;
+    int kind, first, last, error;
+    atomic_int calls;
+};
+
+// One fault for each case that is running. A fault is never freed, so that the intercepted calls need no lock.
+static struct fault *_Atomic armed[SLOTS];
+
+// Returns NULL if all slots are taken.
+struct fault *faults_arm(const char *folder, int kind, int first, int last, int error) {
+    struct fault *fault = malloc(sizeof *fault);
+    *fault = (struct fault){strdup(folder), kind, first, last, error, 0};
+    for (int slot = 0; slot < SLOTS; slot++) {
+        struct fault *empty = NULL;
+        if (atomic_compare_exchange_strong(&armed[slot], &empty, fault)) return fault;
+    }
+    return NULL;
 }
 
-void faults_lift(void) { armed = NONE; }
+void faults_lift(struct fault *fault) {
+    for (int slot = 0; slot < SLOTS; slot++)
+        if (armed[slot] == fault) armed[slot] = NULL;
+}
 
-int faults_calls(void) { return calls; }
+int faults_calls(struct fault *fault) { return fault->calls; }
+
+static int is_armed(int kind) {
+    for (int slot = 0; slot < SLOTS; slot++) {
+        struct fault *fault = armed[slot];
+        if (fault && fault->kind == kind) return 1;
+    }
+    return 0;
+}
 
 static int fails_at(int kind, const char *path) {
-    if (kind != armed || !strstr(path, folder)) return 0;
-    int call = ++calls;
-    if (call < first || call > last) return 0;
-    errno = error;
-    return 1;
+    for (int slot = 0; slot < SLOTS; slot++) {
+        struct fault *fault = armed[slot];
+        if (!fault || fault->kind != kind || !strstr(path, fault->folder)) continue;
+        int call = ++fault->calls;
+        if (call < fault->first || call > fault->last) return 0;
+        errno = fault->error;
+        return 1;
+    }
+    return 0;
 }
 
 static int fails(int kind, int fd) {
-    if (kind != armed) return 0;
+    if (!is_armed(kind)) return 0;
     char link[32], path[4096] = "";
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     return readlink(link, path, sizeof path - 1) > 0 && fails_at(kind, path);
