@@ -43,4 +43,4 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: dotnet test AkkaDynamo.sln -c Release
+      - run: dotnet test tests/quick.slnf -c Release

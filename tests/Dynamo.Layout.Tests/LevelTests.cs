@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using Dynamo.Tests.Support;
@@ -8,6 +9,7 @@ namespace Dynamo.Layout.Tests;
 /// <summary>Every test runs in .ci/run or in .ci/soak.</summary>
 public sealed class LevelTests
 {
+    private const string QuickFilter = "tests/quick.slnf";
     private static readonly string[] Levels = ["Quick", "Gate", "Soak"];
     private static readonly string Gate = File.ReadAllText(Repository.At(".ci/run"));
     private static readonly string Soak = File.ReadAllText(Repository.At(".ci/soak"));
@@ -56,14 +58,28 @@ public sealed class LevelTests
     {
         var calls = DryRun(".ci/run").Concat(DryRun(".ci/soak")).ToArray();
 
-        Assert.Contains("Quick test AkkaDynamo.sln", calls);
+        Assert.Contains($"Quick test {QuickFilter}", calls);
+        Assert.Contains($"dotnet test {QuickFilter} -c Release", File.ReadAllText(Repository.At("README.md")));
         foreach (var project in Directory.GetDirectories(Repository.At("tests"), "Dynamo.*"))
         {
-            var text = string.Concat(Directory.EnumerateFiles(project, "*.cs", SearchOption.AllDirectories)
-                .Concat(Directory.EnumerateFiles(project, "*.csproj")).Select(File.ReadAllText));
+            var text = TextOf(project);
             foreach (var level in Levels[1..].Where(level => Regex.IsMatch(text, $"Level(\", \"|>){level}")))
                 Assert.Contains($"{level} test tests/{Path.GetFileName(project)}", calls);
         }
+    }
+
+    [Fact]
+    public void The_quick_filter_lists_exactly_the_projects_with_quick_tests()
+    {
+        var expected =
+            from file in Repository.ProjectFiles
+            where file.StartsWith("tests/", StringComparison.Ordinal)
+            let text = TextOf(Repository.At(Path.GetDirectoryName(file)!))
+            where !Regex.IsMatch(text, "<DefaultTestLevel>(Gate|Soak)") || Regex.IsMatch(text, "Level\", \"Quick")
+            select file;
+        var listed = JsonNode.Parse(File.ReadAllText(Repository.At(QuickFilter)))!["solution"]!["projects"]!.AsArray();
+
+        Assert.Equal(expected.Order(), listed.Select(file => $"{file}".Replace('\\', '/')).Order());
     }
 
     [Fact]
@@ -73,6 +89,10 @@ public sealed class LevelTests
         where !Path.HasExtension(file)
         select $"{folder}/{Path.GetFileName(file)}",
         script => Assert.Contains(script, Gate + Soak, StringComparison.Ordinal));
+
+    private static string TextOf(string project) => string.Concat(
+        Directory.EnumerateFiles(project, "*.cs", SearchOption.AllDirectories)
+            .Concat(Directory.EnumerateFiles(project, "*.csproj")).Select(File.ReadAllText));
 
     // Runs a script with functions in place of the programs, and returns the level and the project of each test run.
     private static string[] DryRun(string script)
