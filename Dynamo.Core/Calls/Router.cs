@@ -24,6 +24,9 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     // Requests in flight from which a client counts as busy. One that is not keeps to a key's first replica, which keeps the key's clock short.
     private const int MinBusy = 4;
     private Opinion? _opinion;
+
+    // The node that has sent State.
+    private NodeId _source;
     private NodeTable<Member> _present = new();
 
     /// <summary>The cluster as the client knows it; null: not known yet.</summary>
@@ -46,8 +49,8 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
 
     /// <summary>Takes over a node's view of the cluster.</summary>
     /// <returns>
-    /// False when the client knows better: a newer ring (the node has just started, or was away), or of the same ring the view of a node that sees most members,
-    /// while this one sees few.
+    /// False when the client knows better: a newer ring from another node that still responds, or of the same ring the
+    /// view of a node that sees most members, while this one sees few.
     /// </returns>
     public bool TryUse(NodeId source, ClusterState state, IEnumerable<NodeId> unreachable)
     {
@@ -55,11 +58,14 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
         var isHeeded = IsHeeded(opinion);
         if (State is { } known)
         {
-            if (state.Ring.Epoch < known.Ring.Epoch ? !IsRebuilt(known, state) : state.Ring.Epoch == known.Ring.Epoch && !isHeeded) return false;
+            if (state.Ring.Epoch == known.Ring.Epoch && !isHeeded) return false;
+            if (state.Ring.Epoch < known.Ring.Epoch && !IsRebuilt(known, state) && !IsRingLost(known, state, opinion))
+                return false;
             foreach (var (node, member) in known.Members)
                 if (!state.Members.TryGetValue(node, out var now) || now.Address != member.Address) Reach.Forget(node);
         }
         State = state;
+        _source = source;
         _present = new NodeTable<Member>();
         foreach (var member in state.Present) _present.Add(member.Id, member);
         Lags.Keep(node => !IsGone(node));
@@ -79,6 +85,13 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     private bool IsRebuilt(ClusterState known, ClusterState state) =>
         state.Header.FoundingId != known.Header.FoundingId && !state.Ring.To.IsNone
         && known.Present.All(member => state.Members.ContainsKey(member.Id) || !Reach.Answers(member.Id));
+
+    // A ring can be lost with the only node that had it, so the client keeps it only while its source does.
+    private bool IsRingLost(ClusterState known, ClusterState state, Opinion opinion)
+    {
+        if (state.Header.FoundingId != known.Header.FoundingId || state.Ring.To.IsNone) return false;
+        return opinion.SeesMost && (opinion.Source == _source || !Reach.Answers(_source) || IsGone(_source));
+    }
 
     private static Opinion OpinionOf(NodeId source, ClusterState state, IEnumerable<NodeId> unreachable)
     {

@@ -44,6 +44,36 @@ public sealed class RegressionTests
         Assert.Contains(Assert.Single(leaving, node => !node.IsGone).Id, s.Cluster.State.Ring.Serving.Nodes);
     });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_client_gives_up_a_plan_that_was_lost_with_its_only_node(bool restartsEmpty) =>
+        Run(nodes: 4, spares: 0, s =>
+    {
+        var (lost, other) = (s.Nodes[0], s.Nodes[1]);
+        var client = s.Cluster.Client(
+            "app", resendsPuts: false, change: options => options with { Contacts = [lost.Address] });
+        Isolate(s, lost);
+        s.Cluster.Finish(s.Admin.StageAsync(lost.Address, other.Id, ChangeKind.Leave, null, Timeout));
+        var plan = s.Cluster.Run(s.Admin.PlanAsync(lost.Address, Timeout), Limit);
+        s.Cluster.Finish(s.Admin.SubmitAsync(lost.Address, plan, Timeout));
+        s.Wait(10);
+        AssertReached(Directory().Ring.Epoch == 2);
+
+        if (restartsEmpty) s.Wipe(lost);
+        else s.Cluster.Kill(lost, losesTail: false);
+        s.Cluster.World.Network.Heal();
+        s.Wait(10);
+        s.SetFeed(seconds: 60);
+        s.Wait(30);
+        AssertReached(other.State.Ring.Epoch == 1);
+
+        Assert.Equal(1, Directory().Ring.Epoch);
+        s.Cluster.Finish(client.WatchAsync(new(FeedStage.Bucket) { UntilCaughtUp = true }).CountAsync().AsTask());
+
+        ClusterState Directory() => s.Cluster.Run(client.FirstSiteAsync(default).AsTask(), Limit).State;
+    });
+
     [Fact]
     public void A_change_of_options_names_a_removed_node_whose_writes_still_count() => Run(nodes: 5, spares: 0, s =>
     {

@@ -129,11 +129,23 @@ public sealed class DirectoryQuestionsTests
     }
 
     [Fact]
-    public void A_directory_with_an_older_ring_is_ignored()
+    public void An_older_ring_is_ignored_until_the_source_of_the_newer_one_shows_it()
     {
-        Assert.True(_router.TryUse(Node(1), State(members: 1, epoch: 2), []));
-        Assert.False(_router.TryUse(Node(1), State(members: 1, epoch: 1), []));
+        Assert.True(_router.TryUse(Node(1), State(members: 3, epoch: 2), []));
+        _router.Reach.Heard(Node(1));
+        Assert.False(_router.TryUse(Node(2), State(members: 3, epoch: 1), []));
         Assert.Equal(2, _router.State!.Ring.Epoch);
+        Assert.True(_router.TryUse(Node(1), State(members: 3, epoch: 1), []));
+    }
+
+    [Fact]
+    public void The_ring_of_a_silent_node_gives_way_only_to_a_node_that_has_a_ring_and_sees_most_members()
+    {
+        Assert.True(_router.TryUse(Node(1), State(members: 3, epoch: 2), []));
+        _router.Reach.Failed(Node(1), default);
+        Assert.False(_router.TryUse(Node(2), State(members: 3, epoch: 1), [Node(1), Node(3)]));
+        Assert.False(_router.TryUse(Node(2), State(members: 3, epoch: 1) with { Ring = RingVersion.None }, []));
+        Assert.True(_router.TryUse(Node(2), State(members: 3, epoch: 1), [Node(1)]));
     }
 
     [Fact]

@@ -100,7 +100,6 @@ public sealed class FeatureLevelTests
         router.Reach.Heard(B);
         Assert.False(router.TryUse(A, Found(Alone), []));
         router.Reach.Failed(B, TimeSpan.Zero);
-        Assert.False(router.TryUse(A, Upgraded, []));
         Assert.True(router.TryUse(A, Found(Alone), []));
     }
 
