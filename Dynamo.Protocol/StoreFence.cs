@@ -15,6 +15,7 @@ internal sealed class StoreFence
     private volatile Stamps? _stamps;
     private volatile ClusterState _state = ClusterState.Empty;
     private volatile bool _isSoleMember;
+    private volatile bool _isOutvoted;
 
     /// <summary>The stamp to send. Null: the system has no node, or the node has not reached feature level 0.8.0.</summary>
     public RollStamp? Stamp => _stamps?.Sent;
@@ -29,9 +30,13 @@ internal sealed class StoreFence
         _isSoleMember = state.RingMembers.Count() == 1;
     }
 
+    /// <summary>An outvoted store serves no peer, because the cure detaches it with all that it acknowledged.</summary>
+    public void NoteOutvoted(bool isOutvoted) => _isOutvoted = isOutvoted;
+
     /// <summary>A blocked request gets no response, so its sender treats this node as down.</summary>
     public bool Blocks(StoreRequest request, IActorRef sender)
     {
+        if (_isOutvoted && IsPeer(sender)) return true;
         var theirs = request.Stamp.GetValueOrDefault();
         if (IsOfUnknownHistory(theirs, sender)) return true;
         // A restore has no store, and writes old values on purpose.

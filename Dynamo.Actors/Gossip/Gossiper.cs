@@ -200,7 +200,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             default: Unhandled(message); break;
         }
         _detection.Settle(Sender);
-        _mismatches.NoteOutvoted(_store.IsOutvoted);
+        var isOutvoted = _store.IsOutvoted;
+        _mismatches.NoteOutvoted(isOutvoted);
+        _fence.NoteOutvoted(isOutvoted);
         PublishOpinions();
         _access.SetCurrent(!_view.Ring.IsNone && (_access.Policy.IsOpen ? _life.ShowsDirectory : _life.IsServing));
         if (!wasServing) Publish();

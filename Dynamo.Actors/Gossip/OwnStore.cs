@@ -53,8 +53,8 @@ internal sealed class OwnStore
 
     public Dispute Dispute => _recovery.Dispute;
 
-    /// <summary>Most of the ring refuses the recovery that this store is from.</summary>
-    public bool IsOutvoted => Dispute.HasEarlierMajority(_node.State);
+    /// <inheritdoc cref="Dispute.IsOutvoted"/>
+    public bool IsOutvoted => Dispute.IsOutvoted(_node.State);
 
     private StoreFacts Facts =>
         new(_engine.Store, _engine.Gaps, _engine.IsVolatile, _engine.IsCopy, _engine.SetAside > 0);

@@ -92,10 +92,12 @@ internal sealed record RecoveryRounds(NodeId Self)
             if (!next.Yields(state, difference, isUnreachable)) return (next, null);
             next = next with { Dispute = Dispute.None };
         }
-        var theirs = new RollCalls(difference).Stamp;
-        if (theirs != default && new RollCalls(state).HasEndedHistoryOf(theirs))
+        var (calls, theirs) = (new RollCalls(state), new RollCalls(difference).Stamp);
+        // A peer that has merely lost its disk does not withdraw its refusal.
+        var stillRefuses = Dispute.Earlier.Contains(peer) && theirs.Founding != calls.Stamp.Founding;
+        if (theirs != default && calls.HasEndedHistoryOf(theirs))
             next = next with { Met = Met.Remove(peer), Dispute = next.Dispute.WithEarlier(peer) };
-        else if (Exchanging.Contains(peer)) next = next.Agrees(peer);
+        else if (Exchanging.Contains(peer) && !stillRefuses) next = next.Agrees(peer);
         (state, difference) = RingRecovery.Align(state, Self, difference);
         return (next, GossipExchange.Accept(state, peer, difference));
     }

@@ -86,7 +86,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         StoreEvent.FormerLifeMet => new(this with { HasPredecessor = true }, state),
         StoreEvent.Merged merge => Compare(merge, state, facts, wallMs),
         StoreEvent.Proposed proposed => Judge(proposed.Own, state),
-        StoreEvent.Adopting => AnnounceCopy(Decide(state, facts), wallMs),
+        StoreEvent.Adopting => CorrectFlags(AnnounceCopy(Decide(state, facts), wallMs), facts),
         StoreEvent.RollCallDue => Report(state, facts),
         StoreEvent.Answered answered => new(this with { Answers = answered.Answers }, state),
         StoreEvent.RoundBegan => new(CountRound(state, facts.Gaps), state),
@@ -162,13 +162,14 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         var (own, isFirst) = (merge.Own, !HasMerged);
         var isOld = HasMissedCalls(own, merged);
         var isSuperseded = IsDurable && isFirst && !facts.IsCopy && IsSuperseded(own, merged);
-        var lacksWrites = !isOld && (isSuperseded || HasFoundedAgain(merge, merged));
+        var lacksWrites = isSuperseded || HasFoundedAgain(merge, merged);
         if (IsDurable && (isFirst || isOld) && PossibleLoss.WasAcceptedWithout(own, merged))
             merged = PossibleLoss.Record(merged, $"returned {Self} {wallMs}");
         var next = this with { HasMerged = true };
-        if (!lacksWrites) return new(next, merged);
+        if (isOld) return new(next, merged);
+        if (!lacksWrites) return CorrectFlags(new(next, merged), facts);
         next = next with { IsWritingRollback = true, EmptyRoundsLeft = WasUndecided ? EmptyRounds : 0 };
-        return new(next, merged, StoreEffect.MarkRolledBack);
+        return CorrectFlags(new(next, merged, StoreEffect.MarkRolledBack), facts);
     }
 
     // The store has founded a ring of its own, and now gets that of a cluster in which another store ran in its name.
@@ -212,6 +213,21 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     }
 
     // ---- what the cluster is told
+
+    // These flags decide whether the store counts in a dispute, so they must be true in every state that the node
+    // sends. A merge can bring those of the node's other stores, and a node that does not serve makes no report.
+    private static StoreStep CorrectFlags(StoreStep step, StoreFacts facts)
+    {
+        var (store, state, gaps) = (step.Store, step.State, facts.Gaps);
+        if (!store.IsDurable || !store.HasMerged || state.Level < FeatureLevel.V090) return step;
+        var isReplaced = gaps.IsUndecided ? store.HasPredecessor : gaps.IsReplaced || store.IsFlaggedReplaced;
+        var isRefilling = store.IsWritingRollback || (isReplaced && !gaps.IsEmpty);
+        var entries = state.Entries;
+        if (isRefilling || !gaps.IsUndecided)
+            entries = entries.WithFlag(EntryTag.StoreReplaced, store.Self.Name, isRefilling);
+        if (!facts.HasSetAside) entries = entries.WithFlag(EntryTag.PredatesRestore, store.Self.Name, isOn: false);
+        return entries == state.Entries ? step : step with { State = state with { Entries = entries } };
+    }
 
     private StoreStep Report(ClusterState state, StoreFacts facts)
     {

@@ -57,6 +57,9 @@ internal sealed class RollCalls(ClusterState state)
     public bool HasAnswered(NodeId node) =>
         state.Entries[EntryTag.RollAnswer, NameOf(Stamp, node)].Version >= Stamp.Call;
 
+    /// <summary>Whether any store of the node has answered a call of the latest founding.</summary>
+    public bool HasAnsweredAny(NodeId node) => state.Entries[EntryTag.RollAnswer, NameOf(Stamp, node)].Version > 0;
+
     /// <summary>Whether a store with this stamp may hold values whose tombstones are gone.</summary>
     public bool IsOld(RollStamp store) => HasEndedHistoryOf(store) || LatestCalls(state).Any(latest =>
         latest.Stamp.Founding == store.Founding && latest.Stamp.Call - store.Call > RollStamp.MaxLag);

@@ -110,6 +110,20 @@ public sealed class DisasterModelTests
         Assert.DoesNotContain(ModelNode.Search(start, Meetings), world => world.Any(node => node.Store.IsOld));
     }
 
+    /// <summary>The same, after b has also lost its disk.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    [Trait("Level", "Gate")]
+    public void An_empty_store_gives_an_abandoned_recovery_no_majority(bool wasRestore)
+    {
+        var stray = Running(Nodes[2], Abandoned(wasRestore));
+        var empty = ModelNode.Boot(Nodes[1], ClusterState.Empty, ModelNode.Blank, rounds: 1).MeetFormerLife();
+        ImmutableArray<ModelNode> start = [Running(Nodes[0], After(Founded, calls: 1)), empty, stray];
+
+        Assert.DoesNotContain(ModelNode.Search(start, Meetings), world => world[0].Store.IsOld);
+    }
+
     [Fact]
     public void One_old_disk_among_recovered_members_becomes_old_and_condemns_none()
     {

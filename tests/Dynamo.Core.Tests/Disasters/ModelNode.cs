@@ -39,7 +39,8 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     public object Key => (
         State.Entries.Hash, State.Ring.Epoch, Facts.Gaps.IsEmpty, Store.Answers.Last, Store.Answers.IsTrusted,
         Store with { Answers = AnswerLog.Empty, Saved = ClusterState.Empty }, Recovery.HasEnrolled,
-        Recovery.ServedRounds, string.Concat(Recovery.Met), string.Concat(Recovery.Dispute.Recovered));
+        Recovery.ServedRounds, string.Concat(Recovery.Met), string.Concat(Recovery.Dispute.Recovered),
+        string.Concat(Recovery.Dispute.Witnesses));
 
     // Null: no write of a rollback has ended since the last report.
     private bool? HasWrittenRollback { get; init; }

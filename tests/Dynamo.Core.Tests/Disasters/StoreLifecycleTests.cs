@@ -53,6 +53,7 @@ public sealed class StoreLifecycleTests
         ["epoch", var epoch] => state.With(state.Ring.At(long.Parse(epoch))),
         ["enrol", var name] => RingRecovery.Enrol(state, [new(name)], ModelNode.NowMs),
         ["accepted-loss"] => PossibleLoss.Accept(PossibleLoss.Record(state, "filled")),
+        ["refilled", var name] => state.With(state.Entries.WithFlag(EntryTag.StoreReplaced, name, isOn: false)),
         ["flag", var tag, .. var name] =>
             state.With(state.Entries.WithFlag(Enum.Parse<EntryTag>(tag), string.Join(' ', name), isOn: true)),
         _ => throw new FormatException(string.Join(' ', words)),
@@ -89,6 +90,7 @@ public sealed class StoreLifecycleTests
         ["gossip"] => node.Receive(B, _cluster),
         ["gossip", var name] => node.Receive(new(name), _cluster),
         ["snapshot-gossip", var name] => node.Receive(new(name), _disk),
+        ["empty-gossip", var name] => node.Receive(new(name), ClusterState.Empty),
         ["rounds", var count] => Enumerable.Range(0, int.Parse(count)).Aggregate(node, (last, _) => last.Round()),
         ["report"] => node.Report(),
         ["begin-call"] => node.BeginCall(),
@@ -115,7 +117,7 @@ public sealed class StoreLifecycleTests
         if (store.IsFreshCopy) yield return "fresh copy";
         if (!_node.Recovery.Dispute.Recovered.IsEmpty)
             yield return $"refusing {string.Join(' ', _node.Recovery.Dispute.Recovered)}";
-        if (_node.Recovery.Dispute.HasEarlierMajority(_node.State)) yield return "outvoted";
+        if (_node.Recovery.Dispute.IsOutvoted(_node.State)) yield return "outvoted";
         if (store.IsOld) yield return "old";
         else if (!store.TakesRollCalls(gaps)) yield return "silent";
     }

@@ -25,6 +25,7 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
     private readonly Dictionary<SimNode, Action> _stopgapDisks = [];
     private readonly Dictionary<SimNode, Action> _detachedVolumes = [];
     private long _stopgapFounding;
+    private bool _isYoung;
 
     /// <summary>The members of the ring.</summary>
     public SimNode[] Members => _members;
@@ -63,7 +64,8 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
     }
 
     /// <param name="restores">The stopgap is a restore into empty nodes. Otherwise it is a start from copies.</param>
-    public void Run(bool restores)
+    /// <param name="isYoung">The stopgap is given up before it can make a store old.</param>
+    public void Run(bool restores, bool isYoung = false)
     {
         using var target = new MemoryTarget();
         var (contact, founding) = (_members[0].Address, StampOf(_members[0]).Founding);
@@ -84,9 +86,10 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
                 new ClusterRestore(_admin, contact, target, Timeout, merges: true, null, default) { Random = new(1) };
             cluster.Finish(restore.RunAsync(backup.Name));
         }
-        Serve(until: () =>
-            _members.All(node => StampOf(node) is { Call: > RollStamp.MaxLag } stamp && stamp.Founding > founding));
+        var minCall = isYoung ? 1 : RollStamp.MaxLag + 1;
+        Serve(until: () => _members.Select(StampOf).All(stamp => stamp.Call >= minCall && stamp.Founding > founding));
         _stopgapFounding = StampOf(_members[0]).Founding;
+        _isYoung = _members.All(node => StampOf(node).Call <= RollStamp.MaxLag);
         Swap(all, node =>
         {
             _stopgapDisks[node] = node.Disk.Copy(isMarked: false);
@@ -100,8 +103,20 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
     {
         _detachedVolumes[node] = node.Disk.Copy(isMarked: false);
         _stopgapDisks[node]();
+        node.HadYoungRecovery |= _isYoung;
         cluster.World.Note($"disk of {node.Id}: from the stopgap");
     });
+
+    /// <summary>A member loses its disk, and reaches only the strays until the network is healed.</summary>
+    public void StartEmptyBesideStrays(SimNode node)
+    {
+        foreach (var other in _members.Except(_detachedVolumes.Keys).Where(other => other != node))
+            cluster.World.Network.Cut(node.Id.Name, other.Id.Name);
+        // Its cure is another start without a disk.
+        _detachedVolumes[node] = node.Disk.Wipe;
+        Swap([node], _ => node.Disk.Wipe());
+        Assert.True(cluster.World.RunUntil(() => StampOf(node).Founding == _stopgapFounding, DisasterSite.Limit));
+    }
 
     public void PutVolumesBack()
     {

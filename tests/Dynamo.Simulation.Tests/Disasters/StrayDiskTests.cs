@@ -35,6 +35,30 @@ public sealed class StrayDiskTests
         Assert.Equal("", new DisasterOperator(site).Status);
     });
 
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(3, false)]
+    [InlineData(5, true)]
+    public void A_member_that_starts_empty_gives_the_strays_no_majority(int nodes, bool restores) =>
+        Run(nodes, restores, (site, abandoned) =>
+    {
+        abandoned.Stray(abandoned.Members[^abandoned.MaxStrays..]);
+        site.Wait(6);
+
+        abandoned.StartEmptyBesideStrays(abandoned.Members[1]);
+        site.Work(4);
+        site.Cluster.World.Network.Heal();
+        site.Wait(12);
+        site.Work(4);
+        Assert.Empty(abandoned.Judge());
+
+        abandoned.PutVolumesBack();
+        site.Settle();
+
+        AssertAllReadable(site);
+        Assert.Equal("", new DisasterOperator(site).Status);
+    });
+
     [Fact]
     public void Two_strays_of_five_acknowledge_no_write() => Run(nodes: 5, restores: false, (site, abandoned) =>
     {

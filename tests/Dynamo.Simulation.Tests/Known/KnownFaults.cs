@@ -23,6 +23,10 @@ internal static class KnownFaults
         new("stale-get-of-unknown-linearizable-bucket", MemberScripts.ReadRegisterFromLonelyNode, (found, world) =>
             found.Rule == Rule.Linearizable && found.Text.Contains(" stale shows []", StringComparison.Ordinal)
             && world.Cluster!.Nodes.Any(node => node.Process.IsAlive && Completeness.MayLackBucketOptions(node.FullState))),
+
+        // The members refuse only a recovery that would make their stores old, or would discard a plan.
+        new("revival-by-disk-of-young-recovery", DisasterScripts.StrayFromYoungRecovery, (found, world) =>
+            found.Rule == Rule.DeletedStaysDeleted && world.Cluster!.Nodes.Any(node => node.HadYoungRecovery)),
     ];
 
     /// <returns>Null: the violation is new.</returns>

@@ -358,6 +358,9 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
     /// <summary>It left the cluster or was removed, and does not run again.</summary>
     public bool IsGone { get; set; }
 
+    /// <summary>The node has run on a disk of a recovery that was given up before it could make a store old.</summary>
+    public bool HadYoungRecovery { get; set; }
+
     /// <summary>The reason it gave when it ended.</summary>
     public string LastWords { get; set; } = "";
 
