@@ -25,7 +25,7 @@ internal static class Reconcilers
             (former, state) => CleanStops.CloseEnded(state, former.Self),
             (_, state) => EntryScopes.Reconcile(state, site),
             (_, state) => Linking.Conform(state, site, defaults),
-            (_, state) => LinearizableSwitch.Reconcile(state, site),
+            (_, state) => LinearizableSwitch.Reconcile(state, site, defaults),
             (former, state) => IndexUpkeep.KeepSiblings(state, former.Self, site, defaults),
             (_, state) => IndexUpkeep.MirrorSeeding(state, site),
             (_, state) => FormerNames.Track(state, site, settings.Storage.Rename?.FormerName),

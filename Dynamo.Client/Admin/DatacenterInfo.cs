@@ -1,6 +1,7 @@
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Protocol;
 
 namespace Dynamo.Client.Admin;
@@ -66,6 +67,19 @@ public sealed class DatacenterInfo
     internal string[] PeersOf(string bucket) => [.. Site.Links.PeersOf(Name, bucket)];
 
     internal IEnumerable<string> ScopeWarnings(string bucket) => Linking.ScopeWarnings(Site.Links, Name, bucket);
+
+    /// <summary>Names the data centres whose keys get the patch's TTL or conflict mode.</summary>
+    /// <returns>Null: these options affect no other data centre.</returns>
+    internal string? SharedOptionsNotice(BucketPatch patch)
+    {
+        var shared = BucketOption.Fields.Where(option => option.Type is OptionType.Ttl or OptionType.Conflicts);
+        string[] flags = [.. shared.Where(option => patch[option] is not null).Select(option => $"--{option.Name}")];
+        var linked = Site.Links.PeersOf(Name).Append(Name).Order(StringComparer.Ordinal);
+        string[] holders = [.. linked.Where(site => Site.Links.Holds(site, patch.Bucket))];
+        if (flags.Length == 0 || holders.All(site => site == Name)) return null;
+        return $"linked data centres share {string.Join(" and ", flags)}, so this change applies to the bucket "
+            + $"{patch.Bucket} in {string.Join(", ", holders)}";
+    }
 }
 
 /// <summary>The link to another data centre.</summary>

@@ -29,17 +29,16 @@ internal sealed class LinearizableCommand(
     private string Flag => $"--linearizable {(isOn ? "on" : "off")}";
 
     /// <param name="others">
-    /// The command's other options. They are set while the option is off, if the switch has such a time.
+    /// The command's other options. They are set once the bucket has proved empty, so a refused switch changes nothing.
     /// </param>
     public Task<ChangedBucket> RunAsync(BucketPatch others) => CommandSteps.RunAsync(async steps =>
     {
         var here = await nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         await ValidateAsync(here, others).ConfigureAwait(false);
         if (await RepeatAsync(here, others).ConfigureAwait(false) is { } repeated) return repeated;
-        if (isOn) await PatchAsync(WithSite(here, WithQuorums(here, others)), steps).ConfigureAwait(false);
-        here = await SwitchAsync().ConfigureAwait(false);
+        if (isOn) return await TurnOnAsync(here, others, steps).ConfigureAwait(false);
+        here = await SwitchAsync(beforeFinish: _ => Task.CompletedTask).ConfigureAwait(false);
         steps.Done($"bucket {bucket} {Flag}");
-        if (isOn) return new ChangedBucket(await AfterMoveAsync(here).ConfigureAwait(false), bucket, []);
         return await PatchAsync(others, steps).ConfigureAwait(false) ?? new ChangedBucket(here, bucket, []);
     });
 
@@ -51,6 +50,7 @@ internal sealed class LinearizableCommand(
         var options = others.Over(here.State.OptionsOf(bucket, here.Defaults));
         if (isOn && LinearizableSwitch.WhyNotWith(others, options, here.ClusterName) is { } contradiction)
             throw new DynamoBadRequestException(contradiction);
+        if (!isOn && options.WhyNot(bucket) is { } invalid) throw new DynamoBadRequestException(invalid);
         if (here.State.LinearizabilityOf(bucket) != Origin) return;
         if (here.Unreachable.Concat(here.State.UnmetOwners).Where(node => !here.State.IsGone(node)).ToArray() is [_, ..] down)
             throw Unreached(down);
@@ -74,9 +74,35 @@ internal sealed class LinearizableCommand(
         return new ChangedBucket(here, bucket, [.. spread.Unreached.Union(saved.Skipped)]);
     }
 
+    private async Task<ChangedBucket> TurnOnAsync(ClusterDirectory here, BucketPatch others, CommandSteps steps)
+    {
+        var isPatched = false;
+        var patch = PatchFor(here);
+        if (!patch.IsEmpty) await _patcher.ValidateAsync(here, patch).ConfigureAwait(false);
+        // A node of 0.11.0 refuses another N once the switch has begun.
+        var options = here.State.OptionsOf(bucket, here.Defaults);
+        if (here.State.Level < FeatureLevel.V0120 && patch.Over(options).Quorum.N != options.Quorum.N)
+            await PatchOnceAsync(here).ConfigureAwait(false);
+        here = await SwitchAsync(beforeFinish: PatchOnceAsync).ConfigureAwait(false);
+        steps.Done($"bucket {bucket} {Flag}");
+        // Another command may have finished the switch.
+        await PatchOnceAsync(here).ConfigureAwait(false);
+        return new ChangedBucket(await AfterMoveAsync(here).ConfigureAwait(false), bucket, []);
+
+        BucketPatch PatchFor(ClusterDirectory current) => WithSite(current, WithQuorums(current, others));
+
+        async Task PatchOnceAsync(ClusterDirectory current)
+        {
+            if (isPatched) return;
+            var changed = await PatchAsync(PatchFor(current), steps).ConfigureAwait(false);
+            here = changed?.Directory ?? here;
+            isPatched = true;
+        }
+    }
+
     // An explicit off is recorded, so that a restore does not turn the option on.
-    private bool IsSwitched(ClusterDirectory here) =>
-        here.State.LinearizabilityOf(bucket) == Target && VersionIn(here) > 0;
+    private bool IsSwitched(ClusterDirectory here) => here.State.LinearizabilityOf(bucket) == Target
+        && !LinearizableSwitch.IsUnset(LinearizableSwitch.RegisterOf(here.State, bucket));
 
     // A new N may not fit the bucket's former quorums.
     private BucketPatch WithQuorums(ClusterDirectory here, BucketPatch others)
@@ -97,14 +123,17 @@ internal sealed class LinearizableCommand(
         return isOn && changed.Unreached.Count > 0 ? throw Unreached(changed.Unreached) : changed;
     }
 
-    private async Task<ClusterDirectory> SwitchAsync()
+    /// <param name="beforeFinish">
+    /// Runs while the bucket is empty and refuses writes. If it fails, the switch goes back.
+    /// </param>
+    private async Task<ClusterDirectory> SwitchAsync(Func<ClusterDirectory, Task> beforeFinish)
     {
         for (var step = 0; step < MaxSteps; step++)
         {
             var here = await SavedByAllAsync().ConfigureAwait(false);
             if (IsSwitched(here)) return here;
             var current = here.State.LinearizabilityOf(bucket);
-            if (current == Turning) await FinishAsync(here).ConfigureAwait(false);
+            if (current == Turning) await FinishAsync(here, beforeFinish).ConfigureAwait(false);
             else await OrderAsync(here, current == Origin ? Turning : Target).ConfigureAwait(false);
         }
         throw new DynamoUnavailableException($"other commands keep switching linearizable of bucket {bucket}: try again")
@@ -113,13 +142,14 @@ internal sealed class LinearizableCommand(
         };
     }
 
-    private async Task FinishAsync(ClusterDirectory here)
+    private async Task FinishAsync(ClusterDirectory here, Func<ClusterDirectory, Task> beforeFinish)
     {
         try
         {
             // The first pass waits for the writes that were in flight. In the second one, a delivered hint is in its store.
             await RequireEmptyAsync(here).ConfigureAwait(false);
             await RequireEmptyAsync(here).ConfigureAwait(false);
+            await beforeFinish(here).ConfigureAwait(false);
         }
         catch (DynamoException)
         {

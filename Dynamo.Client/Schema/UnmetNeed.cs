@@ -46,7 +46,7 @@ internal sealed record UnmetNeed(BucketDifference Difference, BucketPatch Patch,
             ? "is not linearizable" : "has an unfinished switch of linearizable";
         var hasOptions = state.BucketTable[bucket].Entry is not null
             || BucketOption.Registers.Any(option => option.Get(state, bucket) is not null);
-        // The first step of a switch sets options itself.
+        // An interrupted switch may have set options itself.
         var whyKept = hasOptions && current != Linearizability.TurningOn ? "the bucket has options already" : null;
         return OfOption(bucket, description, BucketOption.Linearizable, 1, whyKept);
     }

@@ -37,8 +37,8 @@ internal abstract record BucketOption(string Name, string JsonName, OptionType T
         "on: make each key a linearizable register, whose requests need a majority of its primaries. "
         + "The bucket must be empty, also for off.",
         "it is linearizable",
-        (state, bucket) =>
-            LinearizableSwitch.RegisterOf(state, bucket).Version == 0 ? null : state.IsLinearizable(bucket) ? 1 : 0,
+        (state, bucket) => LinearizableSwitch.IsUnset(LinearizableSwitch.RegisterOf(state, bucket)) ? null
+            : state.IsLinearizable(bucket) ? 1 : 0,
         (state, bucket, _, _) => (state, $"bucket {bucket}: a patch cannot switch the option linearizable"));
 
     public static readonly FieldOption[] Fields =

@@ -14,8 +14,17 @@ internal static class LinearizableSwitch
     // Added to the version at which a switch began. Going back beats a concurrent finish, and a new switch beats both.
     private const int Finish = 1, GoBack = 2, BeginAgain = 3;
 
+    // Two values of the register let a switch go back to an option that no operator has set. Nodes of 0.11.0 parse
+    // the first as Off, like any unknown value, and the second as TurningOn, since a list of names means their union.
+    private const string Unset = "Unset";
+    private const string TurningOnAfterOff = $"{nameof(Linearizability.Off)}, {nameof(Linearizability.TurningOn)}";
+
     public static Register RegisterOf(ClusterState state, string bucket) =>
         state.BucketTable[bucket].Registers[LinearizableBuckets.Register];
+
+    /// <summary>No switch has finished, and no operator has turned the option off.</summary>
+    public static bool IsUnset(Register register) =>
+        register.Version == 0 || register.Value is Unset or nameof(Linearizability.TurningOn);
 
     /// <summary>The options under which the rest of the cluster treats the bucket as its rounds do.</summary>
     public static BucketOptions Pinned(BucketOptions options)
@@ -49,22 +58,27 @@ internal static class LinearizableSwitch
         var current = LinearizableBuckets.Parse(register);
         if (VersionOf(current, next, fromVersion, at.NowMs) is not { } version)
             return (state, $"bucket {bucket}: linearizable cannot go from {current} to {next}");
-        if (next == Linearizability.TurningOn)
+        var finishesOn = current == Linearizability.TurningOn && next == Linearizability.On;
+        if (next == Linearizability.TurningOn || finishesOn)
         {
             var options = Pinned(state.OptionsOf(bucket, at.Defaults));
-            (state, var refused) = BucketChange.Set(state, at.Self, bucket, options, at.Site);
+            var (pinned, refused) = BucketChange.Set(state, at.Self, bucket, options, at.Site);
             if (refused is not null) return (state, refused);
+            // The first step only validates the options, so that going back has nothing to undo.
+            if (finishesOn) state = pinned;
         }
-        return (state.With(new NamedRegister(bucket, LinearizableBuckets.Register, new(version, $"{next}"))), null);
+        var stepped = new Register(version, ValueOf(register, next));
+        return (state.With(new NamedRegister(bucket, LinearizableBuckets.Register, stepped)), null);
     }
 
     /// <returns>Null: the patch changes nothing that a linearizable bucket must keep.</returns>
     public static string? WhyPinned(ClusterState state, BucketPatch patch, PatchContext at)
     {
-        if (state.LinearizabilityOf(patch.Bucket) == Linearizability.Off) return null;
+        var current = state.LinearizabilityOf(patch.Bucket);
+        if (current == Linearizability.Off) return null;
         var before = state.OptionsOf(patch.Bucket, at.Defaults);
         var after = patch.Over(before);
-        return after.Quorum.N != before.Quorum.N
+        return after.Quorum.N != before.Quorum.N && current != Linearizability.TurningOn
             ? $"bucket {patch.Bucket}: the N of a linearizable bucket cannot change"
             : WhyNotWith(patch, after, at.Site);
     }
@@ -81,11 +95,14 @@ internal static class LinearizableSwitch
             : null;
     }
 
-    /// <summary>Undoes concurrent commands and peers' changes that a linearizable bucket cannot bear.</summary>
-    public static ClusterState Reconcile(ClusterState state, string site)
+    /// <summary>
+    /// Undoes concurrent commands and peers' changes that a linearizable bucket cannot bear. Also creates the
+    /// options of a bucket whose switch a node of 0.11.0 has finished without any.
+    /// </summary>
+    public static ClusterState Reconcile(ClusterState state, string site, BucketOptions defaults)
     {
         foreach (var bucket in state.AllLinearizable())
-            state = KeepInSite(KeepOptions(state, bucket), bucket, site);
+            state = KeepInSite(KeepOptions(state, bucket, defaults), bucket, site);
         return state;
     }
 
@@ -108,11 +125,19 @@ internal static class LinearizableSwitch
             _ => null,
         };
 
-    // The version stays, so every node derives the same entry.
-    private static ClusterState KeepOptions(ClusterState state, string bucket)
+    private static string ValueOf(Register before, Linearizability next) => next switch
+    {
+        Linearizability.TurningOn when !IsUnset(before) => TurningOnAfterOff,
+        Linearizability.Off when before.Value == nameof(Linearizability.TurningOn) => Unset,
+        _ => $"{next}",
+    };
+
+    // The version stays, so every node derives the same entry. A new entry loses to any that an operator has set.
+    private static ClusterState KeepOptions(ClusterState state, string bucket, BucketOptions defaults)
     {
         var record = state.BucketTable[bucket];
-        if (record.Entry is not { } entry || entry.Options == Pinned(entry.Options)) return state;
+        var entry = record.Entry ?? new BucketEntry(0, defaults);
+        if (record.Entry is not null && entry.Options == Pinned(entry.Options)) return state;
         var pinned = record with { Entry = entry with { Options = Pinned(entry.Options) } };
         return state with { BucketTable = state.BucketTable.Set(bucket, pinned) };
     }

@@ -37,7 +37,7 @@ internal static class BucketCommand
             var result = patch.IsEmpty ? former : await call.Admin.PatchBucketAsync(
                 contact, patch, needsGossip ? call.GossipTimeout : call.Timeout, cancellation: call.Cancellation);
             if (!patch.IsEmpty) call.Steps.Done($"{patch}");
-            await ShowAsync(call, contact, bucket, result);
+            await ShowAsync(call, contact, patch, result);
             if (patch[BucketOption.Linearizable] == 1) await WarnOfFewReplicasAsync(result);
             else if (result.Options.Quorum.N != former.Options.Quorum.N && !call.IsJson)
                 Console.Out.WriteLine("keys stay readable while their replicas are adjusted: see 'dynamo admin status'");
@@ -53,10 +53,11 @@ internal static class BucketCommand
             $"dynamo: with N = {n}, a key is unavailable while any of its nodes is down, and N cannot change");
     }
 
-    private static async Task ShowAsync(AdminCall call, NodeAddress contact, string name, ChangedBucket result)
+    private static async Task ShowAsync(AdminCall call, NodeAddress contact, BucketPatch patch, ChangedBucket result)
     {
+        var name = patch.Bucket;
         var here = await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation);
-        foreach (var warning in here.ScopeWarnings(name))
+        foreach (var warning in here.ScopeWarnings(name).Append(here.SharedOptionsNotice(patch)).OfType<string>())
             await Console.Error.WriteLineAsync(TerminalText.Line($"dynamo: {warning}"));
         UnreachedNodes.Warn(result.Unreached);
         var scope = here.Buckets.GetValueOrDefault(name) ?? [];

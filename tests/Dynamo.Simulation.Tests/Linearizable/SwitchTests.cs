@@ -1,7 +1,10 @@
+using Dynamo.Actors.Membership;
 using Dynamo.Client;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.Links;
 using Dynamo.Simulation.Tests.World;
@@ -12,6 +15,8 @@ namespace Dynamo.Simulation.Tests.Linearizable;
 /// <summary>Turning the option on and off, and the options that a linearizable bucket keeps.</summary>
 public sealed class SwitchTests
 {
+    private static readonly BucketPatch On = new BucketPatch(Bucket).With(BucketOption.Linearizable, 1);
+
     [Fact]
     public void A_bucket_with_a_value_is_refused_and_stays_writable() => Run(isOn: false, test: stage =>
     {
@@ -66,9 +71,70 @@ public sealed class SwitchTests
         });
         Assert.Equal(2, outcomes.Count);
 
-        static bool IsMadeByRound(Core.Versioning.VersionSet record) =>
+        static bool IsMadeByRound(VersionSet record) =>
             record.Siblings is [{ IsTombstone: false, Dot.Count: > 1_000_000 }];
     }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(0L)]
+    public void A_switch_that_goes_back_changes_no_option(long? linearizable) => Run(isOn: false, test: stage =>
+    {
+        if (linearizable == 0) stage.Switch(isOn: false);
+        var options = BucketOptions.Default with { Conflicts = ConflictMode.LastWriteWins, Quorum = new(3, 1, 1) };
+        stage.Await(stage.Admin.SetBucketAsync(stage.Contact, Bucket, options, LinearizableStage.Timeout));
+        var before = stage.Cluster.State.BucketTable[Bucket];
+        var patch = On.With(BucketOption.Fields[0], 2).With(BucketOption.Feed, 60_000);
+
+        var switching = stage.Admin.PatchBucketAsync(stage.Contact, patch, LinearizableStage.Timeout);
+        StoreOnceTurningOn(stage.Cluster);
+
+        Assert.Contains("needs an empty bucket", stage.Fails<DynamoBadRequestException>(switching).Message);
+        Assert.All(stage.Cluster.Nodes, node =>
+        {
+            Assert.Equal(before, node.State.BucketTable[Bucket] with { Registers = before.Registers });
+            Assert.Equal(linearizable, BucketOption.Linearizable.Get(node.State, Bucket));
+        });
+        stage.Switch(isOn: false);
+        Assert.Equal(0, BucketOption.Linearizable.Get(stage.Cluster.State, Bucket));
+    });
+
+    [Fact]
+    public void A_switch_that_goes_back_leaves_the_bucket_in_all_sites() => TwoSites.Run(sites =>
+    {
+        sites.Link();
+
+        var switching = sites.East.Admin.PatchBucketAsync(sites.East.Contact, On, TwoSites.Limit);
+        StoreOnceTurningOn(sites.East.Cluster);
+
+        Assert.Throws<DynamoBadRequestException>(() => sites.Finish(switching));
+        Assert.DoesNotContain(Bucket, sites.East.Info.Buckets.Keys);
+        Assert.DoesNotContain(Bucket, sites.East.Cluster.State.Buckets.Keys);
+    });
+
+    [Fact]
+    public void An_off_with_an_invalid_option_leaves_the_bucket_linearizable() => Run(stage =>
+    {
+        var patch = new BucketPatch(Bucket).With(BucketOption.Linearizable, 0).With(BucketOption.Fields[1], 7);
+
+        stage.Fails<DynamoBadRequestException>(
+            stage.Admin.PatchBucketAsync(stage.Contact, patch, LinearizableStage.Timeout));
+
+        Assert.True(stage.IsOn);
+    });
+
+    [Fact]
+    public void A_bucket_serves_although_an_older_node_has_finished_its_switch_without_options() => Run(
+        isOn: false, test: stage =>
+    {
+        var on = new NamedRegister(Bucket, LinearizableBuckets.Register, new(1, $"{Linearizability.On}"));
+        stage.Cluster.Nodes[0].Root.Tell(new ChangeState(state => state.With(on)), sender: null);
+        stage.Pass(5);
+
+        stage.Claim("ann", "1");
+
+        Assert.Equal(new QuorumRules(3, 2, 2, 2, 2), stage.Cluster.State.Buckets[Bucket].Options.Quorum);
+    });
 
     [Fact]
     public void The_switch_needs_every_member() => Run(isOn: false, test: stage =>
@@ -156,6 +222,23 @@ public sealed class SwitchTests
     });
 
     [Fact]
+    public void A_cluster_at_the_previous_level_sets_the_N_before_the_switch() => Run(
+        isOn: false, options: new(Nodes: 3, Partitions: 4) { HoldsLevel = true }, test: stage =>
+    {
+        var patch = On.With(BucketOption.Fields[0], 2);
+        var switching = stage.Admin.PatchBucketAsync(stage.Contact, patch, LinearizableStage.Timeout);
+        var contact = stage.Cluster.Nodes[0];
+
+        Assert.True(stage.Cluster.World.RunUntil(
+            () => contact.State.LinearizabilityOf(Bucket) == Linearizability.TurningOn, TimeSpan.FromMinutes(1)));
+
+        Assert.Equal(FeatureLevel.V0110, contact.State.Level);
+        Assert.Equal(2, contact.State.Buckets[Bucket].Options.Quorum.N);
+        stage.Await(switching);
+        Assert.Equal(2, stage.Claim("ann", "1").Took.Count);
+    });
+
+    [Fact]
     public void A_concurrent_change_to_last_write_wins_loses() => Run(stage =>
     {
         var state = stage.Cluster.State;
@@ -163,7 +246,9 @@ public sealed class SwitchTests
         var rival = state.With(
             Bucket, new BucketEntry(entry.Version + 1, entry.Options with { Conflicts = ConflictMode.LastWriteWins }));
 
-        Assert.Equal(entry.Options, LinearizableSwitch.Reconcile(rival, "sim").Buckets[Bucket].Options);
+        var reconciled = LinearizableSwitch.Reconcile(rival, "sim", BucketOptions.Default);
+
+        Assert.Equal(entry.Options, reconciled.Buckets[Bucket].Options);
     });
 
     [Fact]
@@ -203,6 +288,27 @@ public sealed class SwitchTests
     });
 
     [Fact]
+    public void A_TTL_that_is_set_in_a_linked_site_names_the_sites_that_get_it() => TwoSites.Run(sites =>
+    {
+        var ttl = new BucketPatch(Bucket).With(BucketOption.Fields.Single(option => option.Name == "ttl"), 5000);
+        Assert.Null(sites.West.Info.SharedOptionsNotice(ttl));
+        sites.Link();
+        Assert.EndsWith("the bucket names in east, west", sites.West.Info.SharedOptionsNotice(ttl));
+        sites.Finish(sites.East.Admin.PatchBucketAsync(sites.East.Contact, On, TwoSites.Limit));
+        sites.Wait(5);
+
+        sites.Finish(sites.West.Admin.PatchBucketAsync(sites.West.Contact, ttl, TwoSites.Limit));
+        sites.Wait(5);
+
+        Assert.Equal(5000, sites.East.Cluster.State.Buckets[Bucket].Options.TtlMs);
+        Assert.Equal(
+            "linked data centres share --ttl, so this change applies to the bucket names in east",
+            sites.West.Info.SharedOptionsNotice(ttl));
+        Assert.Null(sites.East.Info.SharedOptionsNotice(ttl));
+        Assert.Null(sites.West.Info.SharedOptionsNotice(new BucketPatch(Bucket).With(BucketOption.Fields[1], 1)));
+    });
+
+    [Fact]
     public void A_linked_site_with_a_record_of_the_bucket_prevents_the_switch() => TwoSites.Run(sites =>
     {
         sites.Link();
@@ -215,4 +321,16 @@ public sealed class SwitchTests
 
         Assert.Equal(Linearizability.Off, sites.East.Cluster.State.LinearizabilityOf(Bucket));
     });
+
+    // As a put does that was in flight when the switch began.
+    private static void StoreOnceTurningOn(SimCluster cluster)
+    {
+        var node = cluster.Nodes[0];
+        Assert.True(cluster.World.RunUntil(
+            () => node.State.LinearizabilityOf(Bucket) == Linearizability.TurningOn, TimeSpan.FromMinutes(1)));
+        var put = new Write(CausalContext.Empty, Bytes("1"), IsTombstone: false, WriteId: 1, TimestampMs: 0);
+        var set = VersionSet.Of(put, new Dot(new Tenure(new StoreId(1), 1), 1));
+        var merge = new MergeIn(new(KeyOf("ann").ToStorageKey()), set, ConflictMode.Siblings);
+        cluster.Finish(node.Engine!.WriteAsync([merge]));
+    }
 }
