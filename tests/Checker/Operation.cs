@@ -133,6 +133,9 @@ public sealed class Operation(Verb verb, Key key)
 
     public bool RequiresLinearizable { get; init; }
 
+    /// <summary>A restore's write, whose condition still holds once the value that it saw has expired.</summary>
+    public bool IgnoresExpiry { get; init; }
+
     /// <summary>The response said that it may lack acknowledged writes.</summary>
     public bool MayBeStale { get; set; }
 

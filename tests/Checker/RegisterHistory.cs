@@ -50,6 +50,8 @@ public sealed class RegisterHistory
     private static int? After(Operation o, int value, bool isDenied)
     {
         if (o.Verb == Verb.Get) return o.Shown.SequenceEqual(value == Absent ? [] : [value]) ? value : null;
+        // An absent key does not show whether the value has expired or was deleted, so either response fits.
+        if (o.IgnoresExpiry && value == Absent) return isDenied ? value : o.Number;
         var isSeen = o.Saw.Contains(value);
         var holds = o.Verb switch
         {

@@ -84,6 +84,10 @@ internal sealed class ModelRequest(
         {
             case RoundEffect.Ask ask: Send(ask); break;
             case RoundEffect.Repair repair: model.Sent.Add(repair.Set); break;
+            // An adoption is idempotent, so it may be passed on after its proposal.
+            case RoundEffect.PassOn when _hasProposed && operation is RegisterOperation.Adopt:
+                End(Ending.Unknown);
+                break;
             case RoundEffect.PassOn: End(Ending.NoEffect); break;
             case RoundEffect.Decided decided: End(decided.State, decided.Refusal); break;
             case RoundEffect.Failed failed:

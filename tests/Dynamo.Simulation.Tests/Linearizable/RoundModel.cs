@@ -100,6 +100,7 @@ internal sealed class RoundModel(ModelRing ring, RoundRule without, Random? rand
             Start = Tick(),
             Saw = read?.Record.Shown ?? [],
             Ttl = kind == "lease" ? 1 : null,
+            IgnoresExpiry = kind == "restore" && read?.State!.Siblings is [{ ExpiresMs: > 0 }],
         };
         var context = read?.State!.Clock ?? CausalContext.Empty;
         var operation = kind == "restore" && verb == Verb.PutIfUnchanged
