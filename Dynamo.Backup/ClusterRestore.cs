@@ -7,6 +7,7 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Indexes;
+using Dynamo.Core.Linearizable;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
@@ -37,6 +38,18 @@ public sealed record RestoreReport(string Name, Manifest Backup, long Records, I
     /// <summary>The backup's index entries. They are not restored, since indexes are built from the records.</summary>
     public long SkippedIndexEntries { get; init; }
 
+    /// <summary>
+    /// The number of linearizable keys that keep a write which is concurrent with the backup's value. They count as
+    /// <see cref="RestoreOutcome.LostToValue"/>.
+    /// </summary>
+    public long Concurrent { get; init; }
+
+    /// <summary>Up to 10,000 of the <see cref="Concurrent"/> keys, as the backup names them.</summary>
+    public IReadOnlyList<DynamoKey> ConcurrentKeys { get; init; } = [];
+
+    /// <summary>Up to 10,000 of the <see cref="RestoreOutcome.TooLarge"/> keys, as the backup names them.</summary>
+    internal IReadOnlyList<DynamoKey> TooLargeKeys { get; init; } = [];
+
     internal IReadOnlyList<string> Warnings { get; init; } = [];
 }
 
@@ -55,12 +68,23 @@ public sealed class ClusterRestore(
     internal Random Random { get; init; } = Random.Shared;
 
     /// <param name="name">The backup's name.</param>
-    /// <exception cref="BackupException">The backup is damaged, or the cluster cannot take it. Unless nodes or the target failed midway, nothing was written.</exception>
+    /// <exception cref="BackupException">
+    /// The backup is damaged, or the cluster cannot take it. Nothing was written, unless nodes or the target failed
+    /// midway, or the message names a key that is <see cref="RestoreOutcome.TooLarge"/>.
+    /// </exception>
     public Task<RestoreReport> RunAsync(string name) => RunAsync(name, new RestoreOptions());
 
     /// <inheritdoc cref="RunAsync(string)"/>
     /// <exception cref="ArgumentException">The options are invalid.</exception>
     public async Task<RestoreReport> RunAsync(string name, RestoreOptions options)
+    {
+        var report = await RunSkippingAsync(name, options);
+        RequireNoneSkipped(report);
+        return report;
+    }
+
+    /// <summary>Also returns the report of a restore that has skipped keys as too large.</summary>
+    internal async Task<RestoreReport> RunSkippingAsync(string name, RestoreOptions options)
     {
         if (options.WhyInvalid() is { } invalid) throw new ArgumentException(invalid, nameof(options));
         var audit = new AuditedCommand(
@@ -70,13 +94,26 @@ public sealed class ClusterRestore(
             try
             {
                 return await audit.FinishAsync(
-                    RunAsync(name, options, steps, audit), report => $"{report.Outcomes[RestoreOutcome.Restored]} keys");
+                    RunAsync(name, options, steps, audit),
+                    report => Plural.Keys(report.Outcomes[RestoreOutcome.Restored]));
             }
             catch (BackupException e) when (steps.HasEffect)
             {
                 throw new BackupException(steps.Explain(e), e);
             }
         });
+    }
+
+    /// <exception cref="BackupException">A key is <see cref="RestoreOutcome.TooLarge"/>.</exception>
+    internal static void RequireNoneSkipped(RestoreReport report)
+    {
+        if (report.TooLargeKeys is not [var first, ..]) return;
+        var others = report.Outcomes[RestoreOutcome.TooLarge] - 1;
+        var keys = others == 0 ? $"the key {first}" : $"the key {first} and {others} more";
+        throw new BackupException(
+            $"{keys} cannot be restored, since the values of a linearizable key must fit "
+            + $"{RegisterOperation.MaxValueBytes} bytes together: run 'dynamo admin bucket COPY --linearizable off', "
+            + $"and restore with '--backup {report.Name} --bucket {first.Bucket} --into COPY'");
     }
 
     private async Task<RestoreReport> RunAsync(string name, RestoreOptions options, CommandSteps steps, AuditedCommand audit)
@@ -103,7 +140,7 @@ public sealed class ClusterRestore(
         var setup = new BucketSetup(patcher, [.. plan.Patches(scopes)]);
         await setup.ValidateAsync(cluster);
         var linearizable = new LinearizableSetup(admin.Nodes, contact, plan.Linearizable, timeout, cancellation);
-        await linearizable.ValidateAsync(cluster, survey, options);
+        await linearizable.ValidateAsync(cluster, backup, survey, options);
         if (options.IsDryRun && Protection.WhyNot(cluster.State, destinations) is { } refusal)
             throw new DynamoBadRequestException(refusal);
         var warnings = new List<string>();
@@ -123,7 +160,8 @@ public sealed class ClusterRestore(
         var tracker = new ClusterTracker(admin.Nodes, contact, cluster, resume, timeout, cancellation);
         var writer = new ReplicaWriter(admin.Nodes, tracker, contents.Down, resume, timeout, cancellation);
         var rounds = new RoundWriter(admin.Nodes, tracker, resume, timeout, cancellation);
-        var restorer = new RecordRestorer(options, survey, reader, writer, rounds, Random.NextInt64(1, 1L << 56));
+        var restorer = new RecordRestorer(
+            options, survey, plan.Linearizable, reader, writer, rounds, Random.NextInt64(1, 1L << 56));
         var step = options.IsDryRun ? "comparing" : "restoring";
         var records = spool?.Complete((share, done) => progress?.Report(new BackupProgress(step, share, done)));
         records ??= RecordsAsync(backup, options, step).Where(item => !IndexBucket.IsEntry(item.Key, indexBuckets));
@@ -144,6 +182,9 @@ public sealed class ClusterRestore(
         return new RestoreReport(name, backup, restorer.Outcomes.Values.Sum(), writer.Behind)
         {
             Outcomes = restorer.Outcomes,
+            Concurrent = restorer.Concurrent.Count,
+            ConcurrentKeys = restorer.Concurrent.Sorted(),
+            TooLargeKeys = restorer.TooLarge.Sorted(),
             DatacentersSet = scopes,
             OptionsSet = [.. plan.Changed.Order(StringComparer.Ordinal)],
             OptionsKept = plan.Kept,
@@ -196,7 +237,8 @@ public sealed class ClusterRestore(
         var statuses = await admin.Nodes.StatusesAsync(cluster, timeout, cancellation);
         var keys = statuses.Values.Max(s => s?.Keys ?? 0);
         return keys == 0 || await HasOnlyIndexesAsync(cluster) ? cluster : throw new BackupException(
-            $"the cluster {cluster.ClusterName} has data ({keys} keys on one node): use --bucket to undo deletes, or "
+            $"the cluster {cluster.ClusterName} has data ({Plural.Keys(keys)} on one node): "
+            + "use --bucket to undo deletes, or "
             + "--merge to resume a restore or merge into it; keys deleted since the backup may reappear");
     }
 

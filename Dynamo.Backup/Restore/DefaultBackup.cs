@@ -28,8 +28,9 @@ internal static class DefaultBackup
             .OrderBy(b => b.Backup.Records == 0).First();
         var skipped = Heads(named.Where(b => !chosen.Backup.Lineage.Owns(b.Backup.Lineage)).OrderBy(b => !b.Backup.IsInDoubt));
         return (chosen.Name, [.. skipped.Select(other =>
-            $"the cluster {name} was founded more than once: using the backup {chosen.Name} ({chosen.Backup.Records} "
-            + $"records). For that of another founding ({other.Backup.Records} records), pass --backup {other.Name}")]);
+            $"the cluster {name} was founded more than once: using the backup {chosen.Name} "
+            + $"({Plural.Records(chosen.Backup.Records)}). For that of another founding "
+            + $"({Plural.Records(other.Backup.Records)}), pass --backup {other.Name}")]);
     }
 
     /// <summary>The last backup of each separate history, in reverse order.</summary>

@@ -13,10 +13,13 @@ internal sealed class LinearizableSetup(
     NodeQuestions nodes, NodeAddress contact, IReadOnlyList<string> buckets, TimeSpan timeout, CancellationToken cancellation)
 {
     /// <exception cref="BackupException">A linearizable bucket cannot hold the records, or cannot get the option.</exception>
-    public async Task ValidateAsync(ClusterDirectory cluster, BackupSurvey survey, RestoreOptions options)
+    public async Task ValidateAsync(
+        ClusterDirectory cluster, Manifest backup, BackupSurvey survey, RestoreOptions options)
     {
         foreach (var (source, reason) in survey.NoRegisters)
         {
+            // A node that had lost the option can have added a value. The key comes back as a get showed it.
+            if (backup.Options.Contains(new SavedOption(source, BucketOption.Linearizable.Name, 1))) continue;
             var bucket = options.Into ?? source;
             if (buckets.Contains(bucket) || cluster.State.IsLinearizable(bucket))
                 throw new BackupException(

@@ -2,7 +2,6 @@ using Dynamo.Backup.Format;
 using Dynamo.Backup.Nodes;
 using Dynamo.Client;
 using Dynamo.Core.Backup;
-using Dynamo.Core.Linearizable;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -11,37 +10,45 @@ using Dynamo.Protocol;
 namespace Dynamo.Backup.Restore;
 
 /// <summary>Compares batches of saved records with the cluster, writes them and counts outcomes. Thread-safe.</summary>
+/// <param name="linearizable">Buckets that the restore makes linearizable, which a dry run does not.</param>
 /// <param name="reader">Null: the cluster was empty, so there is nothing to compare with.</param>
 /// <param name="run">Positive and unique to this restore.</param>
 internal sealed class RecordRestorer(
-    RestoreOptions options, BackupSurvey survey, LiveRecords? reader, ReplicaWriter writer, RoundWriter rounds, long run)
+    RestoreOptions options, BackupSurvey survey, IReadOnlyList<string> linearizable, LiveRecords? reader,
+    ReplicaWriter writer, RoundWriter rounds, long run)
 {
     // Bounds memory: the live values may be much larger than the saved ones.
     private const int KeysPerRead = 256;
     private readonly long[] _counts = new long[Enum.GetValues<RestoreOutcome>().Length];
+    private readonly HashSet<string> _linearizable = [.. linearizable];
 
     public Dictionary<RestoreOutcome, long> Outcomes =>
         Enum.GetValues<RestoreOutcome>().ToDictionary(outcome => outcome, outcome => _counts[(int)outcome]);
+
+    public ReportedKeys Concurrent { get; } = new();
+
+    public ReportedKeys TooLarge { get; } = new();
 
     /// <exception cref="BackupException">Too few replicas responded.</exception>
     public async Task RestoreAsync(ClusterDirectory cluster, IReadOnlyList<BackupItem> batch)
     {
         var writes = new List<BackupItem>(batch.Count);
-        var adoptions = new List<(BackupItem Record, RestoreOutcome Outcome)>();
+        var adoptions = new List<(StorageKey Source, RegisterRestore Decision)>();
         foreach (var chunk in batch.Chunk(KeysPerRead))
         {
             StorageKey[] keys = [.. chunk.Select(saved => options.Destination(saved.Key))];
             var live = reader is null ? null : await reader.ReadAsync(cluster, keys, options.Bucket is not null);
             foreach (var (i, key) in keys.Index())
             {
-                var (outcome, write) = Decide(cluster, chunk[i], key, live?[i] ?? new LiveRecord(VersionSet.Empty, 0, 0));
+                var current = live?[i] ?? new LiveRecord(VersionSet.Empty, 0, 0);
+                var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+                var (outcome, write) = Decide(cluster, chunk[i], key, current, nowMs);
                 var set = write is null ? null : survey.WithinLimits(new(key, write));
-                if (set is not null && cluster.State.IsLinearizable(key.Bucket))
+                if (set is not null && (cluster.State.IsLinearizable(key.Bucket) || _linearizable.Contains(key.Bucket)))
                 {
-                    var current = live?[i].Set ?? VersionSet.Empty;
-                    var isRefused = new RegisterOperation.Adopt(set).WhyNot(current) is not null;
-                    if (isRefused || options.IsDryRun) Count(isRefused ? AfterRefusal(outcome, current.IsDeleted) : outcome);
-                    else adoptions.Add((new(key, set), outcome));
+                    var decision = RegisterRestore.Of(outcome, set, current.Set, nowMs);
+                    if (decision.Write is null || options.IsDryRun) Count(chunk[i].Key, decision);
+                    else adoptions.Add((chunk[i].Key, decision));
                     continue;
                 }
                 Count(outcome);
@@ -51,22 +58,23 @@ internal sealed class RecordRestorer(
         if (!options.IsDryRun) await writer.WriteAsync(cluster, writes);
         await Concurrently.ForEachAsync(adoptions, RoundWriter.MaxInFlight, async adoption =>
         {
-            var isAdopted = await rounds.AdoptAsync(cluster, adoption.Record);
-            Count(isAdopted ? adoption.Outcome : AfterRefusal(adoption.Outcome, isDeleted: false));
+            var (source, decision) = adoption;
+            var isAdopted = await rounds.AdoptAsync(cluster, new(options.Destination(source), decision.Write!));
+            Count(source, isAdopted ? decision : RegisterRestore.Refused(decision.Outcome));
         }, CancellationToken.None);
     }
 
-    // A linearizable key keeps a write that the backup has not seen, where another key would get a sibling.
-    private static RestoreOutcome AfterRefusal(RestoreOutcome outcome, bool isDeleted) =>
-        outcome is not (RestoreOutcome.Restored or RestoreOutcome.Removed or RestoreOutcome.Unverified) ? outcome
-        : isDeleted ? RestoreOutcome.LostToDelete
-        : RestoreOutcome.LostToValue;
+    private void Count(StorageKey source, RegisterRestore decision)
+    {
+        Count(decision.Outcome);
+        if (decision.IsConcurrent) Concurrent.Add(source);
+        if (decision.Outcome == RestoreOutcome.TooLarge) TooLarge.Add(source);
+    }
 
     private void Count(RestoreOutcome outcome) => Interlocked.Increment(ref _counts[(int)outcome]);
 
-    private KeyRestore Decide(ClusterDirectory cluster, BackupItem saved, StorageKey key, LiveRecord live)
+    private KeyRestore Decide(ClusterDirectory cluster, BackupItem saved, StorageKey key, LiveRecord live, long nowMs)
     {
-        var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         // A merge is safe without a read quorum, and must work then: it is the remedy for lost replicas.
         if (options.Bucket is null)
         {
@@ -77,7 +85,8 @@ internal sealed class RecordRestorer(
         {
             var reason = live.Needed is null
                 ? $"a change of N is in progress, and nodes below feature level 0.8.0 cannot tell whether the key {key} has a value"
-                : $"only {live.Responses} of the {live.Needed} replicas needed could tell whether the key {key} has a value";
+                : $"only {live.Responses} of the {Plural.Of(live.Needed.Value, "replica", "replicas")} needed "
+                    + $"could tell whether the key {key} has a value";
             throw new BackupException($"{reason}: see 'dynamo admin status', then run the restore again");
         }
         // The saved clock is the history of the source key, and says nothing about a key of another bucket.

@@ -9,7 +9,7 @@ public enum RestoreOutcome
     /// <summary>The cluster already had the backup's values.</summary>
     Present,
 
-    /// <summary>The cluster keeps another value.</summary>
+    /// <summary>The cluster keeps another value, or a concurrent write of a linearizable key.</summary>
     LostToValue,
 
     /// <summary>The cluster keeps a newer delete. <see cref="RestoreOptions.Bucket"/> overrides deletes.</summary>
@@ -26,4 +26,7 @@ public enum RestoreOutcome
 
     /// <summary>Merged, but too few complete replicas responded to tell whether the value is readable.</summary>
     Unverified,
+
+    /// <summary>Not restored: the key's values together exceed what a linearizable key can hold.</summary>
+    TooLarge,
 }

@@ -77,7 +77,7 @@ internal static class ListCommand
         TerminalText.Field(KeySyntax.Format(key.Bytes.Span, asHex))
         + (key.Sort is { } sort ? $"\t{TerminalText.Field(SortSyntax.Show(sort, types))}" : "");
 
-    private static void Write(System.Text.Json.Utf8JsonWriter json, DynamoKey key)
+    public static void Write(System.Text.Json.Utf8JsonWriter json, DynamoKey key)
     {
         json.WritePropertyName("key");
         DynamoJson.WriteBytes(json, key.Bytes.Span);

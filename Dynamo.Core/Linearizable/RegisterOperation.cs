@@ -47,6 +47,9 @@ internal abstract record RegisterOperation
 
     private static CausalContext ClockWith(VersionSet state, Dot dot) => state.Clock.Join(CausalContext.Of([dot], []));
 
+    private static CausalContext WritesOf(VersionSet set) =>
+        CausalContext.OfSorted(set.Clock.Vector.RemoveAll(entry => entry.Tenure == ExpiryTenure), set.Clock.Cloud);
+
     private sealed record Get : RegisterOperation;
 
     /// <summary>A client's put or delete.</summary>
@@ -81,19 +84,30 @@ internal abstract record RegisterOperation
     }
 
     /// <summary>
-    /// Takes a restored set that descends from the key's state. It is idempotent. With an empty set, it only finishes an open
-    /// round or an expiry.
+    /// Takes a restored set that has seen every write of the key, and has a further one. An expiry is no write, on
+    /// either side. It is idempotent. With an empty set, it only finishes an open round or an expiry.
     /// </summary>
     public sealed record Adopt(VersionSet Set) : RegisterOperation
     {
         public override bool StoresValue => !Set.IsDeleted;
 
         public override string? WhyNot(VersionSet state) =>
-            Set.Clock.Covers(state.Clock) ? null : "the key has a write that the restored record has not seen";
+            Set.Clock.Covers(WritesOf(state)) ? null : "the key has a write that the restored record has not seen";
 
-        public override bool Changes(VersionSet state) => !state.Clock.Covers(Set.Clock);
+        public override bool Changes(VersionSet state) => !state.Clock.Covers(WritesOf(Set));
 
-        public override VersionSet Apply(VersionSet state, Dot dot) => state.Merge(Set);
+        public override VersionSet Apply(VersionSet state, Dot dot)
+        {
+            var unreplaced = Set.Siblings.RemoveAll(
+                sibling => state.Clock.Covers(sibling.Dot) && !state.Has(sibling.Dot));
+            var next = new VersionSet(state.Clock.Join(Set.Clock), unreplaced) { Updates = Set.Updates };
+            if (!unreplaced.IsEmpty) return next;
+            // A later expiry of the key covers the dot of the set's own, so the tombstone needs a new dot.
+            var expiry = DotOf(next, ExpiryTenure, ballot: 0);
+            var timestampMs = Set.LastWrite?.TimestampMs ?? 0;
+            var tombstone = new Sibling(expiry, default, IsTombstone: true, WriteId: 0, timestampMs);
+            return new VersionSet(ClockWith(next, expiry), [tombstone]);
+        }
     }
 
     /// <returns>Null: a linearizable key can hold the set's live values.</returns>

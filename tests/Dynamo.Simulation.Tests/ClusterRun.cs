@@ -269,6 +269,9 @@ internal sealed class ClusterRun
             {
                 if (Judges(() => app.CheckRestoredAsync(rebuild.Cluster, backup.Manifest))) Cover([app.Feature], OperatorAction.Rebuild);
             }
+            var last = backups.Restorable.Last();
+            if (_scenario.HasRegisters && last != backup)
+                _found.AddRange(rebuild.Merge(backups.Target, last, Workload.Registers).Take(3));
         }
     }
 

@@ -64,6 +64,8 @@ internal static class Courses
             AbandonedRecovery.StrayIntoRunningCluster),
         ["BothPlansWin"] = new(Rule.Convergence, Five, CommitRivalPlans),
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
+        ["ExpiriesCountAsWrites"] = new(Rule.RestoreHolds, MergeCourse.Options, MergeCourse.MergeSalvage),
+        ["ConcurrentWritesHidden"] = new(Rule.RestoreHolds, MergeCourse.Options, MergeCourse.MergeSalvage),
         ["BucketsInUseFenced"] = new(Rule.Available, FenceCourses.Options, FenceCourses.MergeIntoBucketInUse),
         ["DeadFencesStay"] = new(Rule.Available, FenceCourses.Options, FenceCourses.KillRestoreAfterWrongClock),
         ["FencesStayAtContact"] = new(Rule.TrueLookups, FenceCourses.Options, FenceCourses.DropEntriesThroughCutOffNode),

@@ -273,6 +273,7 @@ public sealed record Scenario
             ResendsPuts = random.Next(8) == 0,
             HasFeed = random.Next(3) == 0,
             BacksUp = random.Next(4) == 0,
+            Rebuilds = true,
         }
         : HasAbsentConsumer ? this with { ChangesRing = random.Next(4) == 0, ChangesN = random.Next(4) == 0 }
         : HasIndex ? this with { Reaps = random.Next(2) == 0, ChangesRing = random.Next(3) == 0 }

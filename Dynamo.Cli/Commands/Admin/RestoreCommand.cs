@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using System.Text.Json;
 using Dynamo.Backup;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Restore;
@@ -7,6 +8,7 @@ using Dynamo.Backup.Targets;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
+using Dynamo.Client;
 using Dynamo.Core.Backup;
 
 namespace Dynamo.Cli.Commands.Admin;
@@ -14,17 +16,6 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin restore`.</summary>
 internal static class RestoreCommand
 {
-    private static readonly (RestoreOutcome Outcome, string Field, string Text)[] OtherOutcomes =
-    [
-        (RestoreOutcome.Present, "present", "already have the backup's values"),
-        (RestoreOutcome.LostToValue, "lostToValue", "keep their current values; --bucket with --into copies the backup's"),
-        (RestoreOutcome.LostToDelete, "lostToDelete", "stay deleted, as the deletes are newer; --bucket brings them back"),
-        (RestoreOutcome.Expired, "expired", "have expired"),
-        (RestoreOutcome.Tombstone, "tombstones", "are deleted in the backup"),
-        (RestoreOutcome.Removed, "removed", "lose their values to newer deletes in the backup"),
-        (RestoreOutcome.Unverified, "unverified", "are merged, but too few complete replicas respond to tell the result"),
-    ];
-
     public static Command Create()
     {
         var target = BackupCommand.Target();
@@ -73,11 +64,12 @@ internal static class RestoreCommand
             using (var progress = new ProgressLines())
             {
                 var restore = new ClusterRestore(call.Admin, contact, files, call.Timeout, call.Get(merge), progress, call.Cancellation);
-                report = await restore.RunAsync(backup, options);
+                report = await restore.RunSkippingAsync(backup, options);
             }
             foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
             if (call.IsJson) PrintJson(report with { Warnings = [.. warnings, .. report.Warnings] }, options.IsDryRun);
             else Print(report, options.IsDryRun);
+            ClusterRestore.RequireNoneSkipped(report);
             return ExitCodes.Done;
         });
     }
@@ -101,18 +93,7 @@ internal static class RestoreCommand
 
     private static void Print(RestoreReport report, bool isDryRun)
     {
-        Line($"{(isDryRun ? "would restore" : "restored")} {report.Outcomes[RestoreOutcome.Restored]} keys of the "
-            + $"cluster {report.Backup.Cluster} from the backup {report.Name}");
-        foreach (var (outcome, _, text) in OtherOutcomes)
-            if (report.Outcomes[outcome] is > 0 and var keys) Line($"{keys} keys {text}");
-        if (report.SkippedIndexEntries > 0) Line($"{report.SkippedIndexEntries} index entries are skipped, as indexes are built again");
-        foreach (var bucket in report.OptionsSet) Line($"the bucket '{bucket}' takes its options from the backup");
-        foreach (var bucket in report.OptionsKept) Line($"the bucket '{bucket}' keeps its options; the backup's differ");
-        foreach (var (bucket, sites) in report.DatacentersSet) Line($"the bucket '{bucket}' stays in {string.Join(", ", sites)}");
-        if (report.Behind.Count > 0) Line($"incomplete on {string.Join(", ", report.Behind)}; anti-entropy will repair them");
-        if (report.Backup.MayLackWrites) Line(BackupCommand.Incomplete(report.Backup));
-
-        static void Line(string text) => Console.Out.WriteLine(TerminalText.Line(text));
+        foreach (var line in RestoreText.Lines(report, isDryRun)) Console.Out.WriteLine(TerminalText.Line(line));
     }
 
     private static void PrintJson(RestoreReport report, bool isDryRun) => JsonLine.Print(json =>
@@ -124,7 +105,11 @@ internal static class RestoreCommand
         json.WriteBoolean("mayLackWrites", report.Backup.MayLackWrites);
         json.WriteBoolean("dryRun", isDryRun);
         json.WriteNumber("restored", report.Outcomes[RestoreOutcome.Restored]);
-        foreach (var (outcome, field, _) in OtherOutcomes) json.WriteNumber(field, report.Outcomes[outcome]);
+        foreach (var (outcome, field, _, _) in RestoreText.OtherOutcomes)
+            json.WriteNumber(field, report.Outcomes[outcome]);
+        json.WriteNumber("concurrent", report.Concurrent);
+        WriteKeys(json, "concurrentKeys", report.ConcurrentKeys);
+        WriteKeys(json, "tooLargeKeys", report.TooLargeKeys);
         json.WriteNumber("skippedIndexEntries", report.SkippedIndexEntries);
         json.WriteStrings("optionsSet", report.OptionsSet);
         json.WriteStrings("optionsKept", report.OptionsKept);
@@ -133,4 +118,17 @@ internal static class RestoreCommand
         json.WriteEndObject();
         json.WriteStrings("warnings", report.Warnings);
     });
+
+    private static void WriteKeys(Utf8JsonWriter json, string field, IReadOnlyList<DynamoKey> keys)
+    {
+        json.WriteStartArray(field);
+        foreach (var key in keys)
+        {
+            json.WriteStartObject();
+            json.WriteString("bucket", key.Bucket);
+            ListCommand.Write(json, key);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+    }
 }

@@ -157,18 +157,25 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
 
     private async Task KeepAsync(string name, double start)
     {
-        var backup = await new BackupCatalog(Target).ReadAsync(name, default);
-        var records = new Dictionary<StorageKey, VersionSet>();
-        await foreach (var (key, set) in new BackupRecords(Target, backup, new RestoreOptions()).ReadAsync(_ => { }, default))
-            records[key] = records.GetValueOrDefault(key, VersionSet.Empty).Merge(set);
-        _made.Add(new(name, backup, start, workload.History.Now, records));
-        cluster.World.Note($"backup {_made.Count} without [{string.Join(' ', backup.Missing)}]");
+        var made = await MadeBackup.ReadAsync(Target, name);
+        _made.Add(made with { Start = start, End = workload.History.Now });
+        cluster.World.Note($"backup {_made.Count} without [{string.Join(' ', made.Manifest.Missing)}]");
     }
 }
 
 /// <summary>A backup that a <see cref="BackupOperator"/> has stored, with the times of its command.</summary>
 internal sealed record MadeBackup(string Name, Manifest Manifest, double Start, double End, Dictionary<StorageKey, VersionSet> Records)
 {
+    /// <summary>Leaves the times at 0.</summary>
+    public static async Task<MadeBackup> ReadAsync(MemoryTarget target, string name)
+    {
+        var backup = await new BackupCatalog(target).ReadAsync(name, default);
+        var records = new Dictionary<StorageKey, VersionSet>();
+        await foreach (var (key, set) in new BackupRecords(target, backup, new()).ReadAsync(_ => { }, default))
+            records[key] = records.GetValueOrDefault(key, VersionSet.Empty).Merge(set);
+        return new(name, backup, Start: 0, End: 0, records);
+    }
+
     public bool Doubts(StorageKey key) =>
         Manifest.Doubts.Any(doubt => doubt.Partitions.Contains(key.Token.PartitionOf(Manifest.Partitions)));
 }

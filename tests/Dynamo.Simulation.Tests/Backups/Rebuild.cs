@@ -2,8 +2,11 @@ using Dynamo.Backup;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Tests;
 using Dynamo.Client;
+using Dynamo.Client.Admin;
 using Dynamo.Client.DataTypes;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Requests;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Simulation.Tests.World;
@@ -17,6 +20,7 @@ internal sealed class Rebuild : IDisposable
     // Values that expire while the restore runs are gone on both sides of a comparison.
     private const int AheadMs = 600_000;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ExpiryTime = TimeSpan.FromSeconds(3);
     private readonly MadeBackup _backup;
 
     public Rebuild(SimCluster lost, MadeBackup backup)
@@ -35,6 +39,8 @@ internal sealed class Rebuild : IDisposable
 
     public SimCluster Cluster { get; }
 
+    private DynamoAdmin Admin => field ??= Cluster.Admin(BackupMutations.RestoreProcess);
+
     /// <summary>Some downloads take seconds, as from a remote target, and the new disks may be slow.</summary>
     /// <returns>Null: the restore has succeeded.</returns>
     public Violation? TryRestore(MemoryTarget from)
@@ -42,7 +48,7 @@ internal sealed class Rebuild : IDisposable
         var (random, target) = (Cluster.Stream("restore"), from.Copy());
         foreach (var node in Cluster.Members) node.Disk.Slowness = TimeSpan.FromMilliseconds(random.Next(200));
         target.OnOpen = _ => Cluster.World.Delay(TimeSpan.FromSeconds(random.Next(4) == 0 ? 2 * random.NextDouble() : 0));
-        var restore = new ClusterRestore(Cluster.Admin("restore"), Cluster.Nodes[0].Address, target, Timeout, merges: false, null, default)
+        var restore = new ClusterRestore(Admin, Cluster.Nodes[0].Address, target, Timeout, merges: false, null, default)
         {
             Random = random,
         };
@@ -66,10 +72,44 @@ internal sealed class Rebuild : IDisposable
         return saved == restored ? null : new(Rule.RestoreHolds, $"{key} is [{saved}] in the backup, and [{restored}] in a new cluster");
     }
 
+    /// <summary>Merges a later backup once restored values have expired, and judges a linearizable bucket.</summary>
+    public IReadOnlyList<Violation> Merge(MemoryTarget from, MadeBackup later, string bucket)
+    {
+        var contact = Cluster.Nodes[0].Address;
+        foreach (var option in _backup.Manifest.Options.Where(option => option.Name == BucketOption.Protected.Name))
+            Cluster.Finish(Admin.SetProtectedAsync(contact, option.Bucket, isProtected: false, Timeout));
+        Cluster.World.RunFor(ExpiryTime);
+        var merge = new ClusterRestore(Admin, contact, from, Timeout, merges: true, null, default)
+        {
+            Random = Cluster.Stream("merge"),
+        };
+        try
+        {
+            var report = Cluster.Run(merge.RunAsync(later.Name), TimeSpan.FromMinutes(5));
+            var keys = later.Records.Keys.Where(key => key.Bucket == bucket);
+            return [.. keys.Select(key => CheckMerged(key, later, report)).OfType<Violation>()];
+        }
+        catch (Exception e) when (e is BackupException or DynamoException)
+        {
+            return [new(Rule.RestoreHolds, $"the merge of a later backup fails: {e.Message}")];
+        }
+    }
+
     /// <summary>Ends the cluster's nodes. The world runs on.</summary>
     public void Dispose()
     {
         foreach (var node in Cluster.Members) Cluster.Kill(node, losesTail: false);
+    }
+
+    private Violation? CheckMerged(StorageKey key, MadeBackup later, RestoreReport report)
+    {
+        var earlier = _backup.Records.GetValueOrDefault(key, VersionSet.Empty);
+        var rules = new MergeRules(earlier, later.Records[key], Cluster.World.TrueTimeMs + AheadMs);
+        var copies = Cluster.Members.Select(node => node.Engine!.Read(new RecordKey(key)).Versions);
+        var merged = copies.Aggregate((all, copy) => all.Merge(copy)).Committed();
+        Cluster.World.Tally.Judges(Rule.RestoreHolds, rules.HasNewValue);
+        if (rules.WhyWrong(merged, report.ConcurrentKeys.Contains(DynamoKey.Of(key))) is not { } fault) return null;
+        return new(Rule.RestoreHolds, $"{key} {fault}: {earlier} and then {later.Records[key]} have made {merged}");
     }
 
     private string Shown(Key key, IEnumerable<VersionSet> copies)

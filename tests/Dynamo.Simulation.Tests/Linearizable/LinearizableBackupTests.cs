@@ -3,6 +3,9 @@ using Dynamo.Backup.Format;
 using Dynamo.Backup.Restore;
 using Dynamo.Backup.Tests;
 using Dynamo.Client;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Linearizable;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
@@ -68,6 +71,93 @@ public sealed class LinearizableBackupTests
     });
 
     [Fact]
+    public void An_expiry_is_no_newer_write_and_concurrent_writes_are_named() => Run(stage =>
+    {
+        using var target = new MemoryTarget();
+        var ttl = TimeSpan.FromSeconds(3);
+        var reserved = stage.Claim("confirmed", "reserved", ttl);
+        stage.Claim("lapsed", "reserved", ttl);
+        var first = stage.BackUp(target);
+        stage.Await(stage.Client.PutIfUnchangedAsync(KeyOf("confirmed"), Bytes("for good"), reserved.Context));
+        stage.Claim("taken", "old");
+        stage.Claim("freed", "old");
+        var second = stage.BackUp(target);
+        var rebuilt = RebuildOf(stage);
+        rebuilt.Await(rebuilt.RestoreAsync(target, first));
+        rebuilt.Claim("taken", "new");
+        rebuilt.Claim("freed", "new");
+        rebuilt.Await(rebuilt.Client.RemoveAsync(KeyOf("freed")));
+        rebuilt.Pass(ttl.TotalSeconds);
+        Assert.Equal(["", ""], (string[])[rebuilt.TextOf("confirmed"), rebuilt.TextOf("lapsed")]);
+
+        var forecast = rebuilt.Await(rebuilt.RestoreAsync(target, second, new() { IsDryRun = true }));
+        var report = rebuilt.Await(rebuilt.RestoreAsync(target, second));
+
+        Assert.Equal(["for good", "", "new", ""], ((string[])["confirmed", "lapsed", "taken", "freed"]).Select(
+            name => rebuilt.TextOf(name)));
+        Assert.All([forecast, report], told =>
+        {
+            Assert.Equal("1 Restored, 2 LostToValue, 1 Expired", OutcomesOf(told));
+            Assert.Equal(2, told.Concurrent);
+            Assert.Equal([KeyOf("freed"), KeyOf("taken")], told.ConcurrentKeys);
+        });
+        rebuilt.Await(rebuilt.RestoreAsync(target, second, new() { Bucket = Bucket, Into = "copy" }));
+        Assert.Equal("old", rebuilt.TextOf("taken", "copy"));
+    });
+
+    [Fact]
+    public void An_adopted_expiry_replaces_the_value_although_the_key_has_seen_a_later_expiry()
+    {
+        var writer = new Tenure(new StoreId(1), 1);
+        var first = Renewed(VersionSet.Empty);
+        var second = Renewed(first);
+        var expired = RegisterOperation.Expire(first, ballot: 90, nowMs: 9);
+        var live = new RegisterOperation.Adopt(second).Apply(expired, default);
+        var adoption = new RegisterOperation.Adopt(RegisterOperation.Expire(Renewed(second), ballot: 50, nowMs: 5));
+
+        var next = adoption.Apply(live, default);
+
+        Assert.Equal(second.Siblings, live.Siblings.AsEnumerable());
+        Assert.Null(adoption.WhyNot(live));
+        Assert.True(Assert.Single(live.Merge(next).Siblings).IsTombstone);
+        Assert.False(adoption.Changes(next));
+
+        VersionSet Renewed(VersionSet set) => set.Put(
+            new Write(set.Clock, Bytes("v"), IsTombstone: false, WriteId: 0, TimestampMs: 7, ExpiresMs: 1),
+            new Dot(writer, set.Clock.CountOf(writer) + 1));
+    }
+
+    [Fact]
+    public void A_key_with_two_winners_is_restored_with_both_unless_they_do_not_fit_a_round() => Run(stage =>
+    {
+        using var target = new MemoryTarget();
+        var half = new string('x', RegisterOperation.MaxValueBytes / 2);
+        stage.Claim("single", "ann");
+        ClaimTwice(stage, "double", "ann", "bob");
+        ClaimTwice(stage, "large", half, half + "y");
+        var backup = stage.BackUp(target);
+        Assert.Equal("3 Present", OutcomesOf(stage.Await(stage.RestoreAsync(target, backup))));
+        var rebuilt = RebuildOf(stage);
+        var restore = new ClusterRestore(
+            rebuilt.Admin, rebuilt.Contact, target, LinearizableStage.Timeout, merges: false, null, default);
+
+        var forecast = rebuilt.Await(restore.RunSkippingAsync(backup.Name, new() { IsDryRun = true }));
+        var failure = rebuilt.Fails<BackupException>(restore.RunAsync(backup.Name));
+
+        Assert.Equal(["ann", stage.TextOf("double"), ""], ((string[])["single", "double", "large"]).Select(
+            name => rebuilt.TextOf(name)));
+        Assert.Contains("names/large", failure.Message);
+        Assert.Equal("2 Restored, 1 TooLarge", OutcomesOf(forecast));
+        Assert.Equal([KeyOf("large")], forecast.TooLargeKeys);
+        rebuilt.Await(rebuilt.Client.PutIfUnchangedAsync(KeyOf("double"), Bytes("ann"), rebuilt.Get("double").Context));
+        Assert.Equal("ann", rebuilt.TextOf("double"));
+        // The way to the values that the message names.
+        rebuilt.Cluster.Finish(rebuilt.SwitchAsync(isOn: false, "copy"));
+        rebuilt.Await(rebuilt.RestoreAsync(target, backup, new() { Bucket = Bucket, Into = "copy" }));
+        Assert.Equal(2, rebuilt.Await(rebuilt.Client.GetAsync(new("large", "copy"))).Values.Count);
+    }, options: new(Nodes: 3, Partitions: 4) { MoveRate = "16MiB" });
+
+    [Fact]
     public void A_restore_of_the_bucket_undoes_a_delete_and_keeps_the_expiry() => Run(stage =>
     {
         using var target = new MemoryTarget();
@@ -116,4 +206,21 @@ public sealed class LinearizableBackupTests
         stage.Await(stage.RestoreAsync(target, backup, into));
         Assert.Equal("1", stage.TextOf("ann", "plain"));
     });
+
+    private static LinearizableStage RebuildOf(LinearizableStage lost) =>
+        new(new SimCluster(lost.Cluster.World, new(Nodes: 3, Partitions: 4) { Site = "new", MoveRate = "16MiB" }));
+
+    private static string OutcomesOf(RestoreReport report) => string.Join(
+        ", ", report.Outcomes.Where(count => count.Value > 0).Select(count => $"{count.Value} {count.Key}"));
+
+    // The second value is that of a node which has lost the option with its disk, and has taken an ordinary put.
+    private static void ClaimTwice(LinearizableStage stage, string name, string first, string second)
+    {
+        stage.Claim(name, first);
+        var put = new Write(CausalContext.Empty, Bytes(second), IsTombstone: false, WriteId: 1, TimestampMs: 0);
+        var set = VersionSet.Of(put, new Dot(new Tenure(new StoreId(1), 1), 1));
+        var merge = new MergeIn(new(KeyOf(name).ToStorageKey()), set, ConflictMode.Siblings);
+        foreach (var node in stage.PrimariesOf(name)) stage.Await(node.Engine!.WriteAsync([merge]));
+        Assert.Equal(2, stage.Get(name).Values.Count);
+    }
 }

@@ -1,5 +1,6 @@
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
 namespace Dynamo.Simulation.Tests.World;
@@ -24,8 +25,26 @@ internal sealed class BackupMutations(SimProcess process)
             new BucketSizesPage([.. page.Buckets.Select(size => size with { Keys = 0 })]),
         (WireMutation.DeadFencesStay, Indexes.IndexUsers.Finder, ClusterDirectory directory) =>
             directory with { State = WithOpenFences(directory.State, directory.ClusterName) },
+        (WireMutation.ExpiriesCountAsWrites, _, ReadAnswers read) when IsRestore =>
+            read with { Answers = [.. read.Answers.Select(WithExpiryAsWrite)] },
+        (WireMutation.ConcurrentWritesHidden, _, ReadAnswers read) when IsRestore =>
+            read with { Answers = [.. read.Answers.Select(answer => answer with { Set = VersionSet.Empty })] },
+        (WireMutation.ConcurrentWritesHidden, _, ClientReplies { Replies: [RequestFailed failed] } replies)
+            when IsRestore && failed.Kind == FailureKind.ConditionFailed =>
+            replies with { Replies = [new GetReply(failed.Id, [], Context: default, Answered: 0)] },
         _ => message,
     };
+
+    // In a rebuilt cluster, the name of the process has a prefix.
+    private bool IsRestore => process.Name.EndsWith(RestoreProcess, StringComparison.Ordinal);
+
+    // Only the tombstone of an expiry has no write id.
+    private static ReadAnswer WithExpiryAsWrite(ReadAnswer answer)
+    {
+        if (answer.Set is not { Siblings: [{ IsTombstone: true, WriteId: 0 }] } set) return answer;
+        var write = new Dot(new Tenure(new StoreId(1), 1), 1);
+        return answer with { Set = new VersionSet(set.Clock.With(write), set.Siblings) };
+    }
 
     private static ClusterState WithOpenFences(ClusterState state, string site) => state.BucketTable.Registers
         .Where(named => named.Name == BucketFill.RestoreRegister(site))

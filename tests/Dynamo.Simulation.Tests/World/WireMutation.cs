@@ -170,6 +170,12 @@ public enum WireMutation
     /// <summary>A restore writes to the owners of the first ring that it saw.</summary>
     RestoresKeepTheirRing,
 
+    /// <summary>A restore takes the expiry of a linearizable key for a client's write.</summary>
+    ExpiriesCountAsWrites,
+
+    /// <summary>A restore sees neither a key's live record nor the refusal of its round.</summary>
+    ConcurrentWritesHidden,
+
     /// <summary>A restore sees no value in any bucket, and so fences the indexes of all.</summary>
     BucketsInUseFenced,
 
