@@ -96,8 +96,9 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             case ViewChanged changed: OnView(changed.View); break;
             case Due.Round: OnRound(); break;
             case Reconcile question: OnReconcile(question); break;
-            case TreeRoots or TreeNodes or LeafKeys: Sender.Tell(Answer(message, partitions: null)); break;
-            case SplitTreeRequest split: Sender.Tell(Answer(split.Request, split.Partitions)); break;
+            case TreeRoots or TreeNodes or LeafKeys: OnTreeRequest(new(message, Partitions: null)); break;
+            case SplitTreeRequest split: OnTreeRequest(new(split.Request, split.Partitions)); break;
+            case TreeRequest request: Sender.Tell(Answer(request.Request, request.Partitions)); break;
             case LinkTree(var peer, var (partition, level, indexes)):
                 Sender.Tell(new TreeHashes(TreeAnswers.Hashes(partition, level, indexes, _trees.SentTo(peer))));
                 break;
@@ -127,6 +128,15 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         while (_askers.TryDequeue(out var asker))
             asker.By.Tell(new Reconciled(asker.Question, Comparison.Failed, "the ring was split"));
         if (_open is not null) Close(_open, "was interrupted by a split of the ring");
+    }
+
+    // A peer may have voted on a step that this store still syncs, and lost its disk since. Its refill must find that
+    // ballot here, so a comparison begins after the queued commits have succeeded or failed.
+    private void OnTreeRequest(TreeRequest request)
+    {
+        if (request.Request is TreeRoots && View.State.BucketTable.Linearizable.Count > 0)
+            _engine.WriteAsync([]).PipeTo(Self, Sender, success: _ => request, failure: _ => request);
+        else Sender.Tell(Answer(request.Request, request.Partitions));
     }
 
     private IWireMessage Answer(object request, int? partitions) => request switch
@@ -315,6 +325,10 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 
     /// <param name="Message">Null: no answer came, or a write was refused.</param>
     private sealed record Answered(OpenExchange Of, ExchangeEffect To, object? Message);
+
+    /// <summary>A peer's question about the trees.</summary>
+    /// <param name="Partitions">The peer's <see cref="SplitCount"/>.</param>
+    private sealed record TreeRequest(object Request, int? Partitions);
 
     /// <summary>The exchange has rested after a move, and goes on.</summary>
     private sealed record Rested(Answered After);

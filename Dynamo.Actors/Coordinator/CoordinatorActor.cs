@@ -53,6 +53,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
             case ClientBatch batch: Admit(batch); break;
             case AdoptRequest adopt: Admit(new ClientBatch([adopt])); break;
             case DotsAssigned assigned: _context.Replicas.Take(assigned); break;
+            case StepsApplied applied: _context.Replicas.Steps.Take(applied); break;
             case AskCompleted completed: _context.Asks.Take(completed); break;
             case Sweep: OnSweep(); break;
             case Flush: OnFlush(); return;

@@ -1,3 +1,4 @@
+using Dynamo.Core.Calls;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Linearizable;
 using Dynamo.Core.Membership;
@@ -14,7 +15,8 @@ namespace Dynamo.Actors.Coordinator;
 internal sealed class LinearizableRequests(RequestContext context)
 {
     // A key is listed while one request has its turn. Waiting requests do not count as in flight.
-    private readonly Dictionary<StorageKey, Queue<(ClientCall Call, RegisterOperation Operation)>> _turns = [];
+    private readonly Dictionary<StorageKey, TurnQueue<(ClientCall Call, bool MayDetour)>> _turns = [];
+    private readonly RoundReplies _replies = new(context);
     private readonly Queue<StorageKey> _freed = [];
     private readonly HashSet<RoundRunner> _running = [];
     private readonly List<RoundRunner> _paused = [];
@@ -23,7 +25,8 @@ internal sealed class LinearizableRequests(RequestContext context)
 
     public int WaitingCount { get; private set; }
 
-    public IEnumerable<ClientCall> Waiting => _turns.Values.SelectMany(queue => queue, (_, waiting) => waiting.Call);
+    public IEnumerable<ClientCall> Waiting =>
+        _turns.Values.SelectMany(queue => queue.Requests, (_, waiting) => waiting.Call);
 
     /// <summary><see cref="Resume"/> has work within a few milliseconds.</summary>
     public bool HasPaused => _paused.Count > 0 || _freed.Count > 0;
@@ -80,7 +83,8 @@ internal sealed class LinearizableRequests(RequestContext context)
 
     public void CheckDeadlines()
     {
-        foreach (var runner in _running.Where(runner => context.Now >= runner.Call.Deadline).ToArray()) runner.TimePassed();
+        context.Replicas.Steps.NoteLateBatches(context.Now);
+        foreach (var runner in _running.Where(runner => context.Now >= runner.DueAt).ToArray()) runner.TimePassed();
         foreach (var queue in _turns.Values) RefuseLate(queue);
     }
 
@@ -110,7 +114,7 @@ internal sealed class LinearizableRequests(RequestContext context)
         var request = call.Request;
         if (request is GetRequest { IsForwarded: false })
         {
-            Run(call, operation, hasTurn: false);
+            Run(call, operation, hasTurn: false, mayDetour: false);
             return;
         }
         var route = ElectorateOf(request.Key).Route(context.View);
@@ -118,7 +122,7 @@ internal sealed class LinearizableRequests(RequestContext context)
         else Forward(call, route);
     }
 
-    private void AwaitTurn(ClientCall call, RegisterOperation operation)
+    private void AwaitTurn(ClientCall call, RegisterOperation operation, bool mayDetour = true)
     {
         var limit = context.Settings.Limits.InFlight;
         var isBusy = _turns.TryGetValue(call.Request.Key, out var queue);
@@ -131,56 +135,90 @@ internal sealed class LinearizableRequests(RequestContext context)
         if (call.Request is PutRequest put) context.Admission.RecentWrites.Begun(put.WriteId);
         if (isBusy)
         {
-            queue!.Enqueue((call, operation));
+            queue!.Add((call, mayDetour), operation);
             WaitingCount++;
             return;
         }
-        _turns.Add(call.Request.Key, []);
-        Run(call, operation, hasTurn: true);
+        _turns.Add(call.Request.Key, new());
+        Run(call, operation, hasTurn: true, mayDetour);
     }
 
     private void PassTurn(StorageKey key)
     {
         var queue = _turns[key];
         RefuseLate(queue);
-        if (!queue.TryDequeue(out var next))
+        if (queue.TakeTurn() is not { } next)
         {
             _turns.Remove(key);
             return;
         }
         WaitingCount--;
-        Run(next.Call, next.Operation, hasTurn: true);
+        Run(next.Request.Call, next.Operation, hasTurn: true, next.Request.MayDetour);
     }
 
     // A write that began just before its deadline would end in doubt.
-    private void RefuseLate(Queue<(ClientCall Call, RegisterOperation Operation)> queue)
+    private void RefuseLate(TurnQueue<(ClientCall Call, bool MayDetour)> queue)
     {
-        while (queue.TryPeek(out var next) && context.Now - next.Call.ArrivedAt >= next.Call.Deadline - context.Now)
+        var now = context.Now;
+        foreach (var (call, _) in queue.TakeLate(next => now - next.Call.ArrivedAt >= next.Call.Deadline - now))
         {
-            queue.Dequeue();
             WaitingCount--;
-            ForgetWrite(next.Call);
+            ForgetWrite(call);
             context.Admission.Reject(
-                next.Call, FailureKind.Overloaded, "the request waited for its linearizable key for half of its timeout");
+                call, FailureKind.Overloaded, "the request waited for its linearizable key for half of its timeout");
         }
     }
 
-    private void Run(ClientCall call, RegisterOperation operation, bool hasTurn)
+    private void Run(ClientCall call, RegisterOperation operation, bool hasTurn, bool mayDetour)
     {
         var key = call.Request.Key;
-        var round = new Round(key, operation, call.Deadline, hasTurn);
-        var runner = new RoundRunner(context, call, round, () => ElectorateOf(key), _paused.Add, OnEnded);
+        var round = new Round(key, operation, call.Deadline, context.Settings.Request.ReplicaTimeout, hasTurn);
+        var runner = new RoundRunner(context, call, round, () => ElectorateOf(key), _paused.Add, OnEnded)
+        {
+            MayDetour = mayDetour,
+        };
         _running.Add(runner);
         context.Admission.BeginDelegation(call);
         runner.Begin();
 
-        void OnEnded(RoundRunner ended, bool isPassedOn)
+        void OnEnded(RoundRunner ended, RoundEffect last)
         {
             _running.Remove(ended);
             context.Admission.EndDelegation(call);
             if (hasTurn) _freed.Enqueue(key);
-            if (isPassedOn) PassOn(call, hasTurn);
+            if (last is RoundEffect.Decided decided) Answer(call, decided, hasTurn);
+            else if (last is RoundEffect.Failed failed) _replies.Reply(call, failed);
+            else if (!mayDetour || !TryDetour(call, operation)) PassOn(call, hasTurn);
         }
+    }
+
+    private void Answer(ClientCall call, RoundEffect.Decided decided, bool hadTurn)
+    {
+        var majority = ElectorateOf(call.Request.Key).Majority;
+        _replies.Reply(call, decided, majority);
+        if (!hadTurn) return;
+        foreach (var (waiting, result) in _turns[call.Request.Key].TakeAnswered(decided, context.Clock.NowMs))
+        {
+            WaitingCount--;
+            _replies.Reply(waiting.Call, result, majority);
+        }
+    }
+
+    // The faster stores may be full or refilling. The request then comes back, and waits for the own store.
+    private bool TryDetour(ClientCall call, RegisterOperation operation)
+    {
+        var faster = context.Stores.FasterCoordinators(ElectorateOf(call.Request.Key), context.View);
+        if (faster.IsEmpty) return false;
+        context.Stores.Probe(call.Request.Key);
+        ForgetWrite(call);
+        var relayed = ForwardAsync(call, faster, reply =>
+        {
+            if (reply.Refusal() is null or RefusalKind.Overloaded) context.Replies.Add(call, reply);
+            else AwaitTurn(call, operation, mayDetour: false);
+        });
+        // This node sends no steps meanwhile, so nothing else would show that the peers are as slow as it is.
+        foreach (var peer in faster) context.Stores.Time(peer, relayed);
+        return true;
     }
 
     private void PassOn(ClientCall call, bool hadTurn)
@@ -191,17 +229,21 @@ internal sealed class LinearizableRequests(RequestContext context)
         var others = hadTurn ? route.Remove(view.Self) : route;
         if (!call.Request.IsForwarded && !others.IsEmpty) Forward(call, others);
         else if (!view.State.Ring.IsSettled || !electorate.Coordinators.Contains(view.Self)) AwaitCoordinator(call);
-        else Refuse(call, $"node {view.Self} cannot coordinate the key: its store is refilling, full or slow");
+        else Refuse(call, $"node {view.Self} cannot coordinate the key: its store is refilling, full or failing");
     }
 
-    private void Forward(ClientCall call, IEnumerable<NodeId> nodes)
+    private void Forward(ClientCall call, IEnumerable<NodeId> nodes) => _ = ForwardAsync(call, nodes, reply =>
+    {
+        if (reply is RequestFailed { Kind: FailureKind.WrongNode }) AwaitCoordinator(call);
+        else context.Replies.Add(call, reply);
+    });
+
+    private Task<ClientReply> ForwardAsync(ClientCall call, IEnumerable<NodeId> nodes, Action<ClientReply> onReply)
     {
         if (call.Request is PutRequest put) context.Admission.RecentWrites.PassedOn(put.WriteId, put.Id);
-        context.Delegate(call, Relay.StartAsync(context, call, nodes), reply =>
-        {
-            if (reply is RequestFailed { Kind: FailureKind.WrongNode }) AwaitCoordinator(call);
-            else context.Replies.Add(call, reply!);
-        });
+        var relayed = Relay.StartAsync(context, call, nodes);
+        context.Delegate(call, relayed, reply => onReply(reply!));
+        return relayed;
     }
 
     // A partition that moves may have no coordinator until the plan has spread. The client's node then routes again.

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Actors.Storage;
-using Dynamo.Core.Linearizable;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
@@ -26,7 +25,6 @@ internal sealed class Replicas
     private readonly PeerQueues<QueuedRead> _reads;
     private readonly PeerQueues<QueuedWrite> _writes, _hints;
     private readonly PeerQueues<QueuedMint> _mints, _hintMints;
-    private readonly PeerQueues<QueuedStep> _readSteps, _writeSteps;
     private readonly Dictionary<MintBatch, ImmutableArray<QueuedMint>> _minting = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<(NodeId, string), IActorRef> _actors = [];
     private ClusterView _view;
@@ -41,8 +39,7 @@ internal sealed class Replicas
         // The local store groups commits itself, so a window would only add latency.
         var local = remote with { Window = int.MaxValue };
         _reads = new(remote, SendReads);
-        _readSteps = new(remote, SendSteps);
-        _writeSteps = new(remote, SendSteps);
+        Steps = new(node, system.Scheduler, asks, times, remote, peer => ActorOf(peer, NodePaths.Replica));
         _writes = new(remote, (queue, batch) => SendWrites(queue, batch, NodePaths.Replica));
         _hints = new(remote, (queue, batch) => SendWrites(queue, batch, NodePaths.Hints));
         _mints = new(local, (queue, batch) => SendMints(queue, batch, node.Replica));
@@ -59,6 +56,8 @@ internal sealed class Replicas
     public delegate void WriteHandler(WriteOutcome outcome, KeptWrite? kept, bool isLate, bool isIncomplete = false);
 
     public delegate void CommitHandler(Applied? applied, bool isSynced, Exception? failure);
+
+    public StepAsks Steps { get; }
 
     private TimeSpan Timeout => _node.Settings.Request.ReplicaTimeout;
 
@@ -90,11 +89,6 @@ internal sealed class Replicas
         (item.Mint.Key.HintFor is null ? _mints : _hintMints)[_view.Self]
             .TryAdd(new(item, onAssigned, onCommitted), item.Mint.Write.Value.Length, isAwaited: true);
 
-    /// <param name="handle">Gets an abstention if the ask times out.</param>
-    public bool TryAskVote(NodeId node, StepRequest step, Action<Vote> handle) =>
-        (step.Step == RoundStep.Read ? _readSteps : _writeSteps)[node]
-            .TryAdd(new(step, handle), RecordSizes.Of(step.Key, step.Set), isAwaited: true);
-
     public void Take(DotsAssigned assigned)
     {
         if (!_minting.TryGetValue(assigned.Batch, out var batch)) return;
@@ -104,12 +98,12 @@ internal sealed class Replicas
     /// <returns>False: items are held back.</returns>
     public bool Flush(TimeSpan now) =>
         _mints.Flush(now) & _hintMints.Flush(now) & _writes.Flush(now) & _hints.Flush(now) & _reads.Flush(now)
-        & _writeSteps.Flush(now) & _readSteps.Flush(now);
+        & Steps.Flush(now);
 
     /// <summary>Items queued or in flight, by member.</summary>
     public Dictionary<NodeId, int> Depths() =>
         new[] { _reads.Depths, _writes.Depths, _hints.Depths, _mints.Depths, _hintMints.Depths }
-            .Concat([_readSteps.Depths, _writeSteps.Depths]).SelectMany(d => d)
+            .Append(Steps.Depths).SelectMany(d => d)
             .Where(depth => _view.AddressOf(depth.Node) is not null)
             .AggregateBy(depth => depth.Node, 0, (sum, depth) => sum + depth.Count).ToDictionary();
 
@@ -152,18 +146,6 @@ internal sealed class Replicas
         });
     }
 
-    private void SendSteps(PeerQueue<QueuedStep> queue, ImmutableArray<QueuedStep> batch)
-    {
-        var request = new StepBatch(ImmutableArray.CreateRange(batch, queued => queued.Step));
-        var ask = With(queue.Node, NodePaths.Replica, replica => replica.Ask<Votes>(request, Timeout));
-        _asks.Await(request, ask, (response, _) =>
-        {
-            if (response?.All.Length != batch.Length) response = null;
-            Complete(queue, batch.Length, isAnswered: response is not null);
-            for (var i = 0; i < batch.Length; i++) batch[i].Handle(response?.All[i] ?? Vote.Abstention);
-        });
-    }
-
     private void SendMints(PeerQueue<QueuedMint>? queue, ImmutableArray<QueuedMint> batch, IActorRef store)
     {
         var request = new MintBatch(ImmutableArray.CreateRange(batch, mint => mint.Item), _asks.Owner);
@@ -201,8 +183,6 @@ internal sealed class Replicas
     private readonly record struct QueuedRead(ReadItem Item, ReadHandler Handle);
 
     private readonly record struct QueuedWrite(WriteItem Item, WriteHandler? Handle);
-
-    private readonly record struct QueuedStep(StepRequest Step, Action<Vote> Handle);
 
     private readonly record struct QueuedMint(MintItem Item, Action<Applied> OnAssigned, CommitHandler OnCommitted);
 }

@@ -219,7 +219,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var expiry = Start(NodePaths.Expiry, NearStore(ExpiryActor.Props(_settings, _engine)));
         var replica = Start(NodePaths.Replica, StorageReplica.Props(
             _self.Id, _engine, readers, scanner, _settings.Limits.BatchBytes, _settings.Request.Timeout,
-            sharesCachedReads: sizing.Coordinators > 1, _settings.Request.ReplicaTimeout)
+            sharesCachedReads: sizing.Coordinators > 1)
                 .WithDispatcher(WireConfig.Dispatcher));
         var hints = Start(NodePaths.Hints, NearStore(HintBuffer.Props(_settings, _engine, hintsUnderWay, _pace), WireConfig.Dispatcher));
         StartCoordinators(new NodeServices(_settings, replica, hints, _pace, _traffic, _requests)

@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Actors.Settings;
+using Dynamo.Core.Calls;
 using Dynamo.Core.Linearizable;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -23,19 +25,31 @@ internal sealed class DueRounds(DynamoSettings settings, ActorSystem system)
     public async Task RunAsync(IEnumerable<StorageKey> due)
     {
         var view = View;
-        StorageKey[] own = [.. due.Where(key => Coordinates(view, key))];
-        if (own.Length == 0) return;
-        var coordinator = NodePaths.Of(system, view.Self, view.AddressOf(view.Self)!.Value, NodePaths.Coordinator);
+        var own = due.Select(key => (Key: key, Route: RouteOf(view, key)))
+            .Where(round => round.Route is [var first, ..] && first == view.Self);
         foreach (var chunk in own.Chunk(MaxInFlight))
         {
-            var replies = await Task.WhenAll(chunk.Select(key => coordinator.Ask<ClientReplies>(
-                new AdoptRequest(0, key, VersionSet.Empty, TimeoutMs: 0), 2 * settings.Request.Timeout)));
+            var replies = await Task.WhenAll(chunk.Select(round => CloseAsync(round.Key, round.Route, view)));
             // Without a majority, the other keys would take a timeout each.
-            if (replies.All(batch => batch.Replies[0] is RequestFailed { Kind: not FailureKind.ConditionFailed })) return;
+            if (replies.All(reply => reply is RequestFailed { Kind: not FailureKind.ConditionFailed })) return;
         }
     }
 
-    private bool Coordinates(ClusterView view, StorageKey key) =>
-        new Electorate(view.State, key, view.State.ReplicasOf(key, settings.Bucket)).Route(view) is [var first, ..]
-        && first == view.Self;
+    private ImmutableArray<NodeId> RouteOf(ClusterView view, StorageKey key) =>
+        new Electorate(view.State, key, view.State.ReplicasOf(key, settings.Bucket)).Route(view);
+
+    // This node refuses the round while it is drained, but the other primaries still leave the key to it.
+    private async Task<ClientReply?> CloseAsync(StorageKey key, ImmutableArray<NodeId> route, ClusterView view)
+    {
+        var request = new AdoptRequest(0, key, VersionSet.Empty, TimeoutMs: 0, IsForwarded: true);
+        ClientReply? reply = null;
+        foreach (var node in route)
+        {
+            if (view.AddressOf(node) is not { } address) continue;
+            var coordinator = NodePaths.Of(system, node, address, NodePaths.Coordinator);
+            reply = (await coordinator.Ask<ClientReplies>(request, 2 * settings.Request.Timeout)).Replies[0];
+            if (reply.Refusal() is null or RefusalKind.Overloaded) break;
+        }
+        return reply;
+    }
 }

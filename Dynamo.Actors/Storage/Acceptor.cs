@@ -15,7 +15,7 @@ namespace Dynamo.Actors.Storage;
 /// commit, so that it is judged by a view that is at least as new. Only the replica's turns may touch it.
 /// </summary>
 /// <param name="answerBytes">Limit on the sets in one response.</param>
-/// <param name="timeout">How long a coordinator waits for a vote.</param>
+/// <param name="timeout">For reads from the disk.</param>
 internal sealed class Acceptor(NodeId self, IStorageEngine engine, IActorRef replica, int answerBytes, TimeSpan timeout)
 {
     public ClusterView View { get; set; } = new(self, ClusterState.Empty, []);
@@ -69,23 +69,28 @@ internal sealed class Acceptor(NodeId self, IStorageEngine engine, IActorRef rep
 
     private void Store(StepBatch batch, IActorRef sender)
     {
-        int[] taken = [.. Enumerable.Range(0, batch.Steps.Length).Where(i => Takes(batch.Steps[i]))];
+        var refusals = ImmutableArray.CreateRange(batch.Steps, RefusalOf);
+        var refused = new Votes(ImmutableArray.CreateRange(refusals, refusal => refusal ?? Vote.Abstention));
+        int[] taken = [.. Enumerable.Range(0, batch.Steps.Length).Where(i => refusals[i] is null)];
         if (taken.Length == 0)
         {
-            sender.Tell(Votes.Abstaining(batch));
+            sender.Tell(refused);
             return;
         }
         ImmutableArray<Mutation> mutations = [.. taken.Select(i => new StoreStep(batch.Steps[i]))];
         var (store, gapsBefore) = (engine.Store, engine.Gaps);
-        engine.WriteAsync(mutations).PipeTo(
+        engine.WriteAsync(mutations, batch.Notify is null ? null : Announce).PipeTo(
             replica,
             success: applied => new Performed(sender, batch, VotesAfter(applied), mutations),
-            failure: e => new StoreDone(sender, Votes.Abstaining(batch), mutations, e));
+            failure: e => new StoreDone(sender, refused, mutations, e));
+
+        void Announce(ImmutableArray<Applied> applied) =>
+            batch.Notify.Tell(new StepsApplied(batch, VotesAfter(applied)), ActorRefs.NoSender);
 
         // A replica with a gap merges the step, but may have lost an earlier promise or proposal.
         Vote[] VotesAfter(ImmutableArray<Applied> applied)
         {
-            Vote[] votes = [.. Votes.Abstaining(batch).All];
+            Vote[] votes = [.. refused.All];
             foreach (var (i, result) in taken.Zip(applied))
             {
                 var token = batch.Steps[i].Key.Token;
@@ -96,18 +101,15 @@ internal sealed class Acceptor(NodeId self, IStorageEngine engine, IActorRef rep
         }
     }
 
-    private bool Takes(StepRequest step)
+    /// <returns>Null: the store takes the step.</returns>
+    private Vote? RefusalOf(StepRequest step) => View.State.LinearizabilityOf(step.Key.Bucket) switch
     {
-        // The vote would come too late. After an abstention, another node coordinates at once.
-        if (step is { IsOwn: true, Step: RoundStep.Promise } && engine.CommitDelay >= timeout) return false;
-        return View.State.LinearizabilityOf(step.Key.Bucket) switch
-        {
-            // A full disk that took a put's promise and refused its proposal would leave the key open.
-            Linearizability.On => !step.StoresValue || engine.Space.Room < DiskRoom.Full,
-            Linearizability.TurningOff => !step.StoresValue,
-            _ => false,
-        };
-    }
+        // A full disk that took a put's promise and refused its proposal would leave the key open.
+        Linearizability.On when step.StoresValue && engine.Space.Room >= DiskRoom.Full => Vote.Full,
+        Linearizability.On => null,
+        Linearizability.TurningOff when !step.StoresValue => null,
+        _ => Vote.Abstention,
+    };
 
     /// <summary>The steps have been read or stored. Sent to the replica, for <see cref="Finish"/>.</summary>
     /// <param name="Votes">Before the check of the view.</param>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Linearizable;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -12,10 +13,11 @@ namespace Dynamo.Actors.Storage;
 public readonly record struct MintItem(Mint Mint)
 {
     /// <summary>
-    /// Whether other replicas may get the write before it is on this node's disk. If that fails, the write exists elsewhere alone; only a plain one does no harm then,
-    /// since nothing depends on what this store holds.
+    /// Whether other replicas may get the write before it is on this node's disk. If that commit fails, the write exists
+    /// only elsewhere. This store decides conditions and the order of last writes, so it must not miss those.
     /// </summary>
-    public bool MaySpreadEarly => Mint is { Conflicts: ConflictMode.Siblings, Terms: null, Again: null };
+    public bool MaySpreadEarly =>
+        Mint is { Conflicts: ConflictMode.Siblings, Terms: null or { Condition: PutCondition.None }, Again: null };
 
     /// <inheritdoc cref="ClientRequest.Trace"/>
     public TraceParent? Trace { get; init; }
@@ -26,6 +28,10 @@ public sealed record MintBatch(ImmutableArray<MintItem> Items, IActorRef? Notify
 
 /// <summary>The store has applied the batch and is syncing it. <see cref="Minted"/> or a failure follows.</summary>
 internal sealed record DotsAssigned(MintBatch Batch, ImmutableArray<Applied> Applied);
+
+/// <summary>The store has applied the steps and is syncing them. The real <see cref="Protocol.Votes"/> follow.</summary>
+/// <param name="Votes">Those that the replica gives if its commit succeeds.</param>
+internal sealed record StepsApplied(StepBatch Batch, Vote[] Votes);
 
 /// <summary>The result of each write of a <see cref="MintBatch"/>, in the same order.</summary>
 public sealed record Minted(ImmutableArray<Applied> Applied, bool Synced);

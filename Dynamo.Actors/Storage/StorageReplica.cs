@@ -40,9 +40,9 @@ internal sealed class StorageReplica : UntypedActor
 
     public StorageReplica(
         NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes, TimeSpan? requestTimeout,
-        bool sharesCachedReads, TimeSpan replicaTimeout)
+        bool sharesCachedReads)
     {
-        _acceptor = new Acceptor(self, engine, Self, answerBytes, replicaTimeout);
+        _acceptor = new Acceptor(self, engine, Self, answerBytes, requestTimeout ?? Timeout.InfiniteTimeSpan);
         _sharesCachedReads = sharesCachedReads;
         _requestTimeout = requestTimeout;
         _self = self;
@@ -61,12 +61,9 @@ internal sealed class StorageReplica : UntypedActor
     /// <param name="sharesCachedReads">While the replica is behind, the readers serve cached records too.</param>
     public static Props Props(
         NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes = RecordReads.UsualBytes,
-        TimeSpan? requestTimeout = null, bool sharesCachedReads = false, TimeSpan? replicaTimeout = null)
-    {
-        var voteTimeout = replicaTimeout ?? TimeSpan.FromSeconds(1);
-        return Akka.Actor.Props.Create(() =>
-            new StorageReplica(self, engine, readers, scanner, answerBytes, requestTimeout, sharesCachedReads, voteTimeout));
-    }
+        TimeSpan? requestTimeout = null, bool sharesCachedReads = false) =>
+        Akka.Actor.Props.Create(() =>
+            new StorageReplica(self, engine, readers, scanner, answerBytes, requestTimeout, sharesCachedReads));
 
     protected override void OnReceive(object message)
     {

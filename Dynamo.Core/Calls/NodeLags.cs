@@ -36,6 +36,10 @@ internal sealed class NodeLags(TimeSpan timeout, int stallFactor)
         return true;
     }
 
+    /// <summary>Whether even the slowest recent request of a node was much faster than that of another.</summary>
+    public bool IsMuchFaster(NodeId node, NodeId than, TimeSpan now) =>
+        WorstLatencyOf(node, now) * OutlierFactor < WorstLatencyOf(than, now);
+
     public bool IsProbeDue(NodeId node, TimeSpan now) => _peers.Find(node) is { } peer && IsProbeDue(peer, now);
 
     /// <summary>Call after routing a request. Probes replace the avoiding requests, and never outnumber them.</summary>
@@ -86,6 +90,13 @@ internal sealed class NodeLags(TimeSpan timeout, int stallFactor)
     }
 
     private static TimeSpan Max(TimeSpan a, TimeSpan b) => a > b ? a : b;
+
+    private TimeSpan WorstLatencyOf(NodeId node, TimeSpan now) => _peers.Find(node) switch
+    {
+        null => TimeSpan.Zero,
+        { Timed: null } peer => peer.Peak,
+        var peer => Max(peer.Peak, now - peer.SentAt),
+    };
 
     private bool IsProbeDue(Peer peer, TimeSpan now) => now - peer.SentAt >= (peer.Timed is null ? ProbeInterval : timeout);
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Calls;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
@@ -62,4 +63,17 @@ internal sealed class Electorate
     /// <summary>The coordinators that a request tries in turn: those that are up, or else all.</summary>
     public ImmutableArray<NodeId> Route(ClusterView view) =>
         Coordinators.RemoveAll(node => !view.IsHealthy(node)) is { IsEmpty: false } healthy ? healthy : Coordinators;
+
+    /// <summary>
+    /// The coordinators that should get a request because this node's store lags. Only those that follow this node
+    /// qualify, so that no request comes back.
+    /// </summary>
+    /// <param name="stores">The latency of writes, to the own store and to the peers' stores.</param>
+    public ImmutableArray<NodeId> FasterCoordinators(
+        ClusterView view, NodeLags stores, TimeSpan replicaTimeout, TimeSpan now)
+    {
+        if (!stores.Avoids(view.Self, replicaTimeout, now)) return [];
+        var following = Coordinators.SkipWhile(node => node != view.Self).Skip(1);
+        return [.. following.Where(node => view.IsHealthy(node) && stores.IsMuchFaster(node, than: view.Self, now))];
+    }
 }

@@ -7,25 +7,31 @@ namespace Dynamo.Core.Linearizable;
 /// One request for a linearizable key at its coordinator: CASPaxos with a commit step, repeated until the deadline
 /// (docs/decisions/linearizable.md). Each event appends its effects to a list that the caller owns and empties.
 /// </summary>
+/// <param name="replicaTimeout">A step without a quorum is sent again after this time. Late votes still count.</param>
 /// <param name="hasTurn">
 /// No other request of this node proposes for the key until this one has ended. Without the turn, the request only reads.
 /// </param>
-internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpan deadline, bool hasTurn)
+internal sealed class Round(
+    StorageKey key, RegisterOperation operation, TimeSpan deadline, TimeSpan replicaTimeout, bool hasTurn)
 {
     private const int MaxDoublings = 6;
+    private const int StepsPerRound = 3;
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(4);
 
     // Each write that this request has proposed, with the state that it makes.
     private readonly List<(Dot Dot, VersionSet State)> _proposed = [];
-    private readonly List<NodeId> _inFavour = [];
-    private readonly List<NodeId> _awaited = [];
+    private readonly StepTally _tally = new();
 
     // A step keeps the tables with which its round began.
     private Electorate _electorate = null!;
     private StepRequest _request = null!;
     private int _serial;
     private bool _hasAskedOthers;
-    private bool _isOutbid;
+    private TimeSpan _stepBeganAt;
+    private TimeSpan _resendAt;
+
+    // A replica that loses its disk must find each ballot that has passed in the coordinator's store.
+    private bool _needsOwnVote;
 
     // The merged records of this step's votes, and whether a replica's record differed from the coordinator's.
     private VersionSet _seen = VersionSet.Empty;
@@ -47,6 +53,9 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
     /// <summary>The request waits for <see cref="TimePassed"/>.</summary>
     public bool IsPaused => _resumeAt is not null;
 
+    /// <summary>The time from which <see cref="TimePassed"/> has work, apart from ending a pause.</summary>
+    public TimeSpan DueAt => IsPaused || deadline < _resendAt ? deadline : _resendAt;
+
     private RoundStep Step => _request.Step;
 
     public void Begin(RoundMoment at, List<RoundEffect> effects) => BeginRead(at, effects);
@@ -55,18 +64,29 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
     public void TimePassed(RoundMoment at, List<RoundEffect> effects)
     {
         if (IsOver) return;
-        if (at.Now >= deadline) Fail(effects);
+        if (at.Now >= deadline) Fail(at, effects);
         else if (at.Now >= _resumeAt) Resume(at, effects);
+        else if (at.Now >= DueAt) ChaseLateVotes(at, effects);
+    }
+
+    /// <summary>The own store has applied the step and still syncs it, so the others can sync it meanwhile.</summary>
+    /// <param name="expected">The own vote, if the commit succeeds.</param>
+    public void Applied(int serial, Vote expected, RoundMoment at, List<RoundEffect> effects)
+    {
+        if (IsOver || serial != _serial || _hasAskedOthers || at.Now >= deadline) return;
+        if (expected.Kind != VoteKind.Counts) return;
+        if (expected.Set is { } record) UseDigestOf(record);
+        AskOthers(at, effects);
     }
 
     /// <param name="serial">That of the <see cref="RoundEffect.Ask"/>.</param>
     public void Voted(int serial, NodeId node, Vote vote, RoundMoment at, List<RoundEffect> effects)
     {
-        if (IsOver || serial != _serial || !_awaited.Contains(node)) return;
+        if (IsOver || serial != _serial || !_tally.IsAwaited(node)) return;
         // A paused coordinator must not go on with a round whose records may have been reaped.
         if (at.Now >= deadline)
         {
-            Fail(effects);
+            Fail(at, effects);
             return;
         }
         if (vote.Kind == VoteKind.Withheld)
@@ -76,29 +96,59 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
             return;
         }
         Count(node, vote, isOwn: node == at.View.Self);
-        if (_electorate.IsQuorum(_inFavour.Contains)) Decide(at, effects);
+        if (Passes(_tally.IsInFavour, at)) Decide(at, effects);
+        else if (vote.Kind == VoteKind.Counts && MaySkipQuorumRead(at)) BeginRound(at, effects);
         else if (!_hasAskedOthers && (vote.Kind == VoteKind.Counts || Step == RoundStep.Read)) AskOthers(at, effects);
         else if (!MayStillPass(at)) Retry(at, effects);
     }
 
     private void Count(NodeId node, Vote vote, bool isOwn)
     {
-        _awaited.Remove(node);
-        _isOutbid |= vote.Kind == VoteKind.Outbid;
+        _tally.Count(node, vote.Kind);
         _highestPromise = Math.Max(_highestPromise, vote.Set?.Promised() ?? vote.Promised);
-        if (isOwn) _hasOwnAbstained = vote.Kind == VoteKind.Abstains;
+        if (isOwn) _hasOwnAbstained = vote.Kind is VoteKind.Abstains or VoteKind.Full;
         if (vote.Kind != VoteKind.Counts) return;
-        _inFavour.Add(node);
         if (vote.Writer != default) _writer = vote.Writer;
         if (vote.Set is not { } record) return;
         _seen = _seen.Merge(record);
-        if (isOwn) _request = _request with { KnownDigest = VersionCodec.Digest(key, record) };
-        else _recordsDiffer = true;
+        if (!isOwn) _recordsDiffer = true;
+        else if (!_hasAskedOthers) UseDigestOf(record);
     }
 
+    private void UseDigestOf(VersionSet own) => _request = _request with { KnownDigest = VersionCodec.Digest(key, own) };
+
+    private bool Passes(Func<NodeId, bool> hasVoted, RoundMoment at) =>
+        _electorate.IsQuorum(hasVoted) && (!_needsOwnVote || hasVoted(at.View.Self));
+
     // After a higher ballot, a new round is quicker than waiting for a replica that is down.
-    private bool MayStillPass(RoundMoment at) => _electorate.IsQuorum(node =>
-        _inFavour.Contains(node) || (_awaited.Contains(node) && (!_isOutbid || at.View.IsHealthy(node))));
+    private bool MayStillPass(RoundMoment at) => Passes(
+        node => _tally.IsInFavour(node) || (_tally.IsAwaited(node) && (!_tally.IsOutbid || at.View.IsHealthy(node))),
+        at);
+
+    private bool MayCoordinate(RoundMoment at) =>
+        hasTurn && !_hasOwnAbstained && !at.HasFasterPeer && at.Electorate.Coordinators.Contains(at.View.Self);
+
+    // The write would succeed on the own record, and its promise reads a majority anyway.
+    private bool MaySkipQuorumRead(RoundMoment at)
+    {
+        if (Step != RoundStep.Read || _hasAskedOthers || _proposed.Count > 0 || !MayCoordinate(at)) return false;
+        var own = _seen.Committed();
+        return operation.Changes(own) && operation.WhyNot(own) is null && at.Electorate.IsQuorum(at.View.IsHealthy);
+    }
+
+    // The message may be lost, or the disk slow. So the step is sent again, and the first vote of each replica counts.
+    private void ChaseLateVotes(RoundMoment at, List<RoundEffect> effects)
+    {
+        var (serial, self) = (_serial, at.View.Self);
+        _resendAt = at.Now + replicaTimeout;
+        foreach (var node in _electorate.Voters.Where(GivesUpOn).ToArray())
+            Voted(serial, node, Vote.Abstention, at, effects);
+        if (IsOver || serial != _serial) return;
+        if (_hasAskedOthers || Step == RoundStep.Read) AskOthers(at, effects);
+
+        bool GivesUpOn(NodeId node) =>
+            node == self ? _needsOwnVote && at.HasFasterPeer : _tally.IsOutbid || !at.View.IsHealthy(node);
+    }
 
     private void Decide(RoundMoment at, List<RoundEffect> effects)
     {
@@ -108,7 +158,7 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
             case RoundStep.Read: DecideRead(at, effects); break;
             case RoundStep.Promise: Propose(at, effects); break;
             case RoundStep.Accept: Send(RoundStep.Commit, Ballots.Commit(_ballot, _proposal), at, effects); break;
-            default: End(new RoundEffect.Decided(_result.State, _result.Refusal, [.. _inFavour]), effects); break;
+            default: End(new RoundEffect.Decided(_result.State, _result.Refusal, [.. _tally.InFavour]), effects); break;
         }
     }
 
@@ -123,11 +173,11 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
             BeginRound(at, effects);
             return;
         }
-        if (_recordsDiffer) effects.AddRange(_inFavour.Select(node => new RoundEffect.Repair(node, _seen)));
+        if (_recordsDiffer) effects.AddRange(_tally.InFavour.Select(node => new RoundEffect.Repair(node, _seen)));
         // A write is acknowledged only once a majority has its commit, also if an earlier attempt has made it.
         if (refusal is null && operation != RegisterOperation.Read && _recordsDiffer)
             CommitSeen(state, at, effects);
-        else End(new RoundEffect.Decided(state, refusal, [.. _inFavour]), effects);
+        else End(new RoundEffect.Decided(state, refusal, [.. _tally.InFavour]), effects);
     }
 
     // The write was proposed, and this node could not run a further round. A later commit shows whether the write was chosen.
@@ -150,7 +200,7 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
 
     private void BeginRound(RoundMoment at, List<RoundEffect> effects)
     {
-        if (hasTurn && !_hasOwnAbstained && at.Electorate.Coordinators.Contains(at.View.Self))
+        if (MayCoordinate(at))
         {
             _electorate = at.Electorate;
             _ballot = Math.Max(Ballots.At(at.ClusterMs), Math.Max(_ballot, _highestPromise) + 1);
@@ -196,15 +246,16 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
     {
         _request = new StepRequest(key, step, set, _electorate.Basis, operation.StoresValue, KnownDigest: 0);
         _serial++;
-        _inFavour.Clear();
-        _awaited.Clear();
+        _tally.Clear();
         _recordsDiffer = false;
         _seen = VersionSet.Empty;
-        _isOutbid = false;
         _hasAskedOthers = false;
+        _needsOwnVote = step is RoundStep.Promise or RoundStep.Accept;
+        _stepBeganAt = at.Now;
+        _resendAt = at.Now + replicaTimeout;
         var isVoter = _electorate.Voters.Contains(at.View.Self);
         if (isVoter) Ask(at.View.Self, _request with { IsOwn = true }, effects);
-        // A replica that loses its disk must find the ballot again in the coordinator's store. A commit is a fact already.
+        // A commit is a fact already. The other steps wait until the own store has them.
         if (!isVoter || step == RoundStep.Commit) AskOthers(at, effects);
     }
 
@@ -214,23 +265,41 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
         var view = at.View;
         var needsAll = !_electorate.IsQuorum(node => view.IsHealthy(node) && !(node == view.Self && _hasOwnAbstained));
         foreach (var node in _electorate.Voters)
-            if (node != view.Self && (needsAll || view.IsHealthy(node))) Ask(node, _request, effects);
+        {
+            if (node == view.Self || _tally.HasVoted(node)) continue;
+            if (needsAll || view.IsHealthy(node)) Ask(node, _request, effects);
+        }
         if (!MayStillPass(at)) Retry(at, effects);
     }
 
     private void Ask(NodeId node, StepRequest request, List<RoundEffect> effects)
     {
-        _awaited.Add(node);
+        _tally.Await(node);
         effects.Add(new RoundEffect.Ask(node, request, _serial));
     }
 
     private void Retry(RoundMoment at, List<RoundEffect> effects)
     {
         _serial++;
-        var isHopeless = !at.Electorate.IsQuorum(node => at.View.IsHealthy(node) || _inFavour.Contains(node));
-        if (isHopeless && _hasAskedOthers && !_isOutbid) Fail(effects);
+        if (IsHopeless(at)) Fail(at, effects);
         else if (_hasOwnAbstained && Step == RoundStep.Promise) BeginRound(at, effects);
-        else _resumeAt = at.Now + (FirstPause * at.Jitter * (1 << Math.Min(_retries++, MaxDoublings)));
+        else _resumeAt = at.Now + (NextMaxPause(at) * at.Jitter);
+    }
+
+    // A put that retried for want of a full disk's vote would keep the turn from gets and deletes, which get that vote.
+    private bool IsHopeless(RoundMoment at)
+    {
+        if (!_hasAskedOthers || _tally.IsOutbid) return false;
+        if (_electorate.Voters.Any(_tally.IsFull) && !_hasOwnAbstained) return true;
+        return !at.Electorate.IsQuorum(node => _tally.IsInFavour(node) || at.View.IsHealthy(node));
+    }
+
+    // On slow disks, two coordinators would outbid each other for ever unless one pauses for the other's whole round.
+    private TimeSpan NextMaxPause(RoundMoment at)
+    {
+        var backOff = FirstPause * (1 << Math.Min(_retries++, MaxDoublings));
+        var rivalRound = _tally.IsOutbid ? (at.Now - _stepBeganAt) * StepsPerRound : TimeSpan.Zero;
+        return backOff > rivalRound ? backOff : rivalRound;
     }
 
     private void Resume(RoundMoment at, List<RoundEffect> effects)
@@ -245,15 +314,23 @@ internal sealed class Round(StorageKey key, RegisterOperation operation, TimeSpa
         else BeginRound(at, effects);
     }
 
-    private void Fail(List<RoundEffect> effects)
+    private void Fail(RoundMoment at, List<RoundEffect> effects)
     {
-        var (needed, had) = _electorate.Shortfall(_inFavour.Contains) ?? (_electorate.Majority, _inFavour.Count);
-        var reason = _isOutbid || had >= needed
-            ? "the key is linearizable, and other requests for it kept this one from finishing in time"
-            : $"the key is linearizable, and only {had} of the {needed} primaries needed have voted"
-                + NodeNames.MissingIn(key.Bucket, [.. _electorate.Voters.Except(_inFavour)]);
+        var (needed, had) = _electorate.Shortfall(_tally.IsInFavour) ?? (_electorate.Majority, _tally.InFavour.Count());
+        var reason = $"the key is linearizable, and {CauseOfFailure(needed, had, at.View.Self)}";
         var isChosen = Step == RoundStep.Commit && operation is RegisterOperation.Change && _result.Refusal is null;
         End(new RoundEffect.Failed(reason, needed, had, MayBeWritten: _proposed.Count > 0 || isChosen), effects);
+    }
+
+    private string CauseOfFailure(int needed, int had, NodeId self)
+    {
+        if (had >= needed && _needsOwnVote && _tally.IsAwaited(self))
+            return $"the store of its coordinator {self} has not voted in time";
+        if (_tally.IsOutbid || had >= needed) return "other requests for it kept this one from finishing in time";
+        var missing = NodeNames.MissingIn(key.Bucket, [.. _electorate.Voters.Except(_tally.InFavour)]);
+        return _electorate.Voters.Where(_tally.IsFull).ToArray() is [_, ..] full
+            ? $"too few of its primaries can store a value: there is a full disk on {NodeNames.Some([.. full])}{missing}"
+            : $"only {had} of the {needed} primaries needed have voted{missing}";
     }
 
     private void End(RoundEffect last, List<RoundEffect> effects)

@@ -11,7 +11,11 @@ namespace Dynamo.Core.Linearizable;
 /// <param name="ClusterMs">The cluster time, in milliseconds since 1970.</param>
 /// <param name="Jitter">A random number from 0 up to 1.</param>
 internal readonly record struct RoundMoment(
-    ClusterView View, Electorate Electorate, TimeSpan Now, long ClusterMs, double Jitter);
+    ClusterView View, Electorate Electorate, TimeSpan Now, long ClusterMs, double Jitter)
+{
+    /// <summary>The own store lags, and another coordinator's does not.</summary>
+    public bool HasFasterPeer { get; init; }
+}
 
 /// <summary>An action that a <see cref="Round"/> asks of its coordinator.</summary>
 internal abstract record RoundEffect
@@ -20,7 +24,7 @@ internal abstract record RoundEffect
     {
     }
 
-    /// <summary>Sends a step. The vote, or an abstention after a timeout, goes to <see cref="Round.Voted"/>.</summary>
+    /// <summary>Sends a step. The vote, or an abstention if the ask fails, goes to <see cref="Round.Voted"/>.</summary>
     /// <param name="Serial">Tells the vote from those on earlier steps.</param>
     public sealed record Ask(NodeId Node, StepRequest Request, int Serial) : RoundEffect;
 

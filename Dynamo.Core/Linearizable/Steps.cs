@@ -10,7 +10,7 @@ internal enum RoundStep : byte { Read, Promise, Accept, Commit }
 /// <summary>A replica's response to a step. The numbers are part of the wire format.</summary>
 internal enum VoteKind : byte
 {
-    /// <summary>The replica is incomplete, full, late, or has another ring.</summary>
+    /// <summary>The replica is incomplete, has failed to store the step, or has another ring.</summary>
     Abstains,
 
     /// <summary>The replica has promised a higher ballot.</summary>
@@ -20,6 +20,9 @@ internal enum VoteKind : byte
 
     /// <summary>The vote counts once the replica's set has been read, which did not fit this response.</summary>
     Withheld,
+
+    /// <summary>The replica's disk has no room for a put. On the wire, this is an abstention with a mark.</summary>
+    Full,
 }
 
 /// <param name="Set">
@@ -31,6 +34,7 @@ internal sealed record Vote(VoteKind Kind, VersionSet? Set = null, long Promised
     public static readonly Vote Abstention = new(VoteKind.Abstains);
     public static readonly Vote InFavour = new(VoteKind.Counts);
     public static readonly Vote Withheld = new(VoteKind.Withheld);
+    public static readonly Vote Full = new(VoteKind.Full);
 
     /// <summary>In the coordinator's own vote on a promise: the tenure under which the round writes.</summary>
     public Tenure Writer { get; init; }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Actor;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Linearizable;
 using Dynamo.Core.Ring;
@@ -11,7 +12,11 @@ namespace Dynamo.Protocol;
 /// Steps of rounds for one replica: only reads, or no reads. Answered by <see cref="Votes"/>, in the same order. Needs
 /// feature level 0.11.0.
 /// </summary>
-internal sealed record StepBatch(ImmutableArray<StepRequest> Steps) : StoreRequest;
+internal sealed record StepBatch(ImmutableArray<StepRequest> Steps) : StoreRequest
+{
+    /// <summary>A local coordinator, which learns the likely votes before the fsync. Never sent to another node.</summary>
+    public IActorRef? Notify { get; init; }
+}
 
 internal sealed record Votes(ImmutableArray<Vote> All) : IWireMessage
 {
@@ -31,6 +36,9 @@ internal sealed record AdoptRequest(long Id, StorageKey Key, VersionSet Set, int
 
 internal static class RoundCodec
 {
+    // In the place of the higher ballot, which an abstention lacks. A node of 0.11.0 would refuse a new kind of vote.
+    private const long FullMark = 1;
+
     public static void Write(ByteWriter to, StepBatch batch) => to.List(batch.Steps, step =>
     {
         to.PlacedKey(step.Key);
@@ -53,9 +61,10 @@ internal static class RoundCodec
 
     public static void Write(ByteWriter to, Votes votes) => to.List(votes.All, vote =>
     {
-        to.Byte((byte)vote.Kind);
+        var isFull = vote.Kind == VoteKind.Full;
+        to.Byte((byte)(isFull ? VoteKind.Abstains : vote.Kind));
         to.Nullable(vote.Set, VersionCodec.Write);
-        to.Count(vote.Promised);
+        to.Count(isFull ? FullMark : vote.Promised);
     });
 
     public static Votes ReadVotes(ref ByteReader from) => new(from.List(3, ReadVote));
@@ -87,6 +96,7 @@ internal static class RoundCodec
     {
         var kind = (VoteKind)from.Byte();
         if (kind > VoteKind.Withheld) throw new MalformedBytesException($"unknown vote {(byte)kind}");
-        return new Vote(kind, from.Nullable(VersionCodec.ReadVersionSet), from.Count());
+        var vote = new Vote(kind, from.Nullable(VersionCodec.ReadVersionSet), from.Count());
+        return vote is { Kind: VoteKind.Abstains, Set: null, Promised: FullMark } ? Vote.Full : vote;
     }
 }

@@ -65,6 +65,8 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.OneOrder, "journals+SequencersMissChanges" },
         { Rule.Available, "lasting+EveryCrashLosesTail" },
         { Rule.Available, "lasting+StaleNotAllowed" },
+        { Rule.Available, "lasting-registers+LateVotesDropped" },
+        { Rule.Available, "lasting-registers+FullDisksOnlyAbstain" },
         { Rule.Progress, "full-disks+FullNodesBlockFills" },
         { Rule.NotOutvoted, "full-disks+FullNodesVote" },
         { Rule.TrueLosses, "refills+GapsOverstated" },

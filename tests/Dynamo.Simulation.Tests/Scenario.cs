@@ -42,6 +42,7 @@ public sealed record Scenario
         ["indexes"] = new() { HasIndex = true },
         ["linearizable"] = new() { HasRegisters = true, FocusesOnRegisters = true },
         ["lasting"] = new() { HasLastingFaults = true },
+        ["lasting-registers"] = new() { HasLastingFaults = true, HasRegisters = true },
         ["declared-indexes"] = new() { HasIndex = true, IsIndexDeclared = true, Nodes = 4, ChangesRing = true },
         ["full-disks"] = new() { HasLastingFaults = true, Nodes = 4, Lasting = (Dead: 0, Full: 2), Faults = [Fault.SlowDisk] },
         ["dead-pairs"] =
@@ -277,6 +278,11 @@ public sealed record Scenario
         }
         : HasAbsentConsumer ? this with { ChangesRing = random.Next(4) == 0, ChangesN = random.Next(4) == 0 }
         : HasIndex ? this with { Reaps = random.Next(2) == 0, ChangesRing = random.Next(3) == 0 }
+        : HasLastingFaults && HasRegisters ? this with
+        {
+            Nodes = random.Next(3, 5),
+            Lasting = random.Next(2) == 0 ? (Dead: 0, Full: 2) : null,
+        }
         : HasLastingFaults && Lasting is null ? this with
         {
             Nodes = random.Next(3, 6),
@@ -313,7 +319,8 @@ public sealed record Scenario
         LocalBuckets = Sites > 1 ? [.. LocalBuckets, Workload.Registers] : LocalBuckets,
     };
 
-    public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
+    /// <summary>A request may take half of it, which <see cref="Liveness.RegisterLiveness"/> needs on slow disks.</summary>
+    public TimeSpan Grace => TimeSpan.FromSeconds(Reaps ? 4 : HasLastingFaults && HasRegisters ? 24 : 8);
 
     /// <summary>The virtual time with faults and requests.</summary>
     public TimeSpan Length => TimeSpan.FromSeconds(IsSwarm ? (Reaps ? 35 : 12) : IsIndexDeclared ? 20 :

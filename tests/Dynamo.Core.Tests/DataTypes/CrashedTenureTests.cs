@@ -54,6 +54,28 @@ public sealed class CrashedTenureTests
         Assert.Equal(4 * Window, Total(_b.Set));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2 * Window)]
+    public void An_update_that_has_spread_before_its_commit_was_lost_counts_once_when_resent(int updatesSince)
+    {
+        const ulong Lost = 1000;
+        Update(_a, 3);
+        var committed = _a.Set;
+        _a.Apply(Lost, One);
+        _b.Take(_a);
+        _a.Set = committed;
+        _a.Crash();
+
+        _a.Apply(Lost, One, isAgain: true);
+        Update(_a, updatesSince);
+        _a.Take(_b);
+        Update(_a, 1);
+        _b.Take(_a);
+
+        Assert.Equal((5 + updatesSince, 5 + updatesSince), (Total(_a.Set), Total(_b.Set)));
+    }
+
     [Fact]
     public void A_resent_update_keeps_its_longer_window()
     {

@@ -11,9 +11,9 @@ internal sealed class ModelRequest(
     RoundModel model, ModelNode at, Operation record, RegisterOperation operation, long clockLeadMs)
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromDays(1);
+    private static readonly TimeSpan ReplicaTimeout = TimeSpan.FromMinutes(1);
 
-    private readonly Round _round = new(ModelStores.Key, operation, Deadline, hasTurn: true);
-    private readonly Dictionary<(int Serial, int Node), Vote> _earlyVotes = [];
+    private readonly Round _round = new(ModelStores.Key, operation, Deadline, ReplicaTimeout, hasTurn: true);
     private TimeSpan _now;
     private bool _hasProposed;
 
@@ -28,6 +28,12 @@ internal sealed class ModelRequest(
 
     public bool IsOver => record.End > 0;
 
+    /// <summary>The request has had its key's turn. Until then it waits in its node's queue.</summary>
+    public bool HasBegun { get; private set; }
+
+    /// <summary>The own store lags, from the next event on.</summary>
+    public bool HasFasterPeer { get; set; }
+
     public bool IsPaused => !IsOver && _round.IsPaused;
 
     /// <summary>The state that the request has read or written.</summary>
@@ -35,22 +41,48 @@ internal sealed class ModelRequest(
 
     private RoundRule Without => model.Without;
 
-    public void Begin() => Run((moment, effects) => _round.Begin(moment, effects));
+    public void Begin()
+    {
+        HasBegun = true;
+        Run((moment, effects) => _round.Begin(moment, effects));
+    }
+
+    public bool MayApply(RoundEffect.Ask ask) =>
+        ask.Request is { IsOwn: true, Step: RoundStep.Promise or RoundStep.Accept } && !at.Unsynced.Contains(ask);
+
+    /// <summary>The own store applies the step in memory. Nobody can read it there before it is delivered.</summary>
+    public void Apply(RoundEffect.Ask ask)
+    {
+        at.Unsynced.Add(ask);
+        var committed = at.Record;
+        var expected = model.Stores.VoteOn(ask.Request, at);
+        at.Record = committed;
+        Run((moment, effects) => _round.Applied(ask.Serial, expected, moment, effects));
+    }
+
+    /// <summary>The commit of an applied step fails.</summary>
+    public void FailCommit(RoundEffect.Ask ask)
+    {
+        InFlight.Remove(ask);
+        at.Unsynced.Remove(ask);
+        TimeOut(ask);
+    }
 
     public void Deliver(RoundEffect.Ask ask)
     {
         InFlight.Remove(ask);
+        at.Unsynced.Remove(ask);
         var node = model.Stores.Nodes[int.Parse(ask.Node.Name)];
         var vote = model.Stores.VoteOn(ask.Request, node);
         if (ask.Request.Step != RoundStep.Read) model.Sent.Add(ask.Request.Set);
-        if (Without == RoundRule.OwnStoreFirst && InFlight.Exists(own => own.Serial == ask.Serial && own.Request.IsOwn))
-            _earlyVotes[(ask.Serial, node.Number)] = vote;
         Vote(ask, vote);
     }
 
     public void TimeOut(RoundEffect.Ask ask) => Vote(ask, Core.Linearizable.Vote.Abstention);
 
     public void Resume() => PassTime(_now + TimeSpan.FromSeconds(1));
+
+    public void ChaseLateVotes() => PassTime(_now + ReplicaTimeout);
 
     public void GiveUp() => PassTime(Deadline);
 
@@ -60,6 +92,7 @@ internal sealed class ModelRequest(
     private void PassTime(TimeSpan now)
     {
         _now = now;
+        if (!HasBegun && !IsOver) End(Ending.NoEffect);
         if (Without == RoundRule.RetryFindsItsWrite && now < Deadline) RoundInternals.ProposedOf(_round).Clear();
         Run((moment, effects) => _round.TimePassed(moment, effects));
     }
@@ -72,9 +105,11 @@ internal sealed class ModelRequest(
         if (Without == RoundRule.JointQuorum) RoundInternals.TablesOf(electorate) = RoundInternals.TablesOf(electorate)[..1];
         if (Without == RoundRule.CoordinatorStays) RoundInternals.CoordinatorsOf(electorate) = electorate.Voters;
         if (Without == RoundRule.RoundKeepsItsTables) RoundInternals.ElectorateOf(_round) = electorate;
+        if (Without == RoundRule.OwnVoteIsNeeded) RoundInternals.NeedsOwnVoteOf(_round) = false;
         var clusterMs = (Without == RoundRule.BallotsFollowTime ? 0 : model.ClusterMs) + clockLeadMs;
         var effects = new List<RoundEffect>();
-        step(new RoundMoment(view, electorate, _now, clusterMs, Jitter: 0.5), effects);
+        var moment = new RoundMoment(view, electorate, _now, clusterMs, Jitter: 0.5) { HasFasterPeer = HasFasterPeer };
+        step(moment, effects);
         foreach (var effect in effects) Take(effect);
     }
 
@@ -89,12 +124,21 @@ internal sealed class ModelRequest(
                 End(Ending.Unknown);
                 break;
             case RoundEffect.PassOn: End(Ending.NoEffect); break;
-            case RoundEffect.Decided decided: End(decided.State, decided.Refusal); break;
+            case RoundEffect.Decided decided: Share(decided); break;
             case RoundEffect.Failed failed:
                 var isInDoubt = failed.MayBeWritten || (_hasProposed && operation is RegisterOperation.Adopt);
                 End(isInDoubt && Without != RoundRule.ProposedMeansUnknown ? Ending.Unknown : Ending.NoEffect);
                 break;
         }
+    }
+
+    private void Share(RoundEffect.Decided decided)
+    {
+        End(decided.State, decided.Refusal);
+        if (Without == RoundRule.OnlyEarlierWaitersShare)
+            TurnInternals<ModelRequest>.ArrivalsBeforeTurnOf(at.Waiting) = long.MaxValue;
+        foreach (var (waiting, result) in at.Waiting.TakeAnswered(decided, model.ClusterMs))
+            waiting.End(result.State, result.Refusal);
     }
 
     private void Send(RoundEffect.Ask ask)
@@ -110,17 +154,7 @@ internal sealed class ModelRequest(
                 return;
             }
         }
-        if (Without != RoundRule.OwnStoreFirst || ask.Request.Step is RoundStep.Read or RoundStep.Commit) InFlight.Add(ask);
-        else if (ask.Request.IsOwn) SendToAll(ask);
-        else if (_earlyVotes.Remove((ask.Serial, int.Parse(ask.Node.Name)), out var early)) Vote(ask, early);
-    }
-
-    private void SendToAll(RoundEffect.Ask own)
-    {
-        var others = model.Ring.HoldersAt(at.Stage).Where(node => node != at.Number);
-        InFlight.Add(own);
-        InFlight.AddRange(
-            others.Select(node => new RoundEffect.Ask(ModelRing.IdOf(node), own.Request with { IsOwn = false }, own.Serial)));
+        InFlight.Add(ask);
     }
 
     // The write gets the next dot of its tenure, as an ordinary put would.

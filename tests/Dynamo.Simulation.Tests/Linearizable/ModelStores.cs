@@ -30,6 +30,11 @@ internal sealed class ModelNode(int number)
 
     public bool HasReceived { get; set; }
 
+    /// <summary>The own steps that its store has applied, and still syncs.</summary>
+    public List<RoundEffect.Ask> Unsynced { get; } = [];
+
+    public TurnQueue<ModelRequest> Waiting { get; set; } = new();
+
     public void Merge(VersionSet set) => Record = Record.Merge(set);
 }
 
@@ -72,6 +77,8 @@ internal sealed class ModelStores(ModelRing ring, RoundRule without)
         node.Store = new(node.Store.Value + 100);
         node.Refilled.Clear();
         node.Fetched.Clear();
+        node.Unsynced.Clear();
+        node.Waiting = new();
     }
 
     /// <summary>The steps of refills, moves and reaping that a node can take now, by their names in a course.</summary>
@@ -99,7 +106,7 @@ internal sealed class ModelStores(ModelRing ring, RoundRule without)
         if (!isKnown || ring.Old.Contains(n) || node.Stage is Stage.Old or Stage.Moved || node.HasReceived) yield break;
         foreach (var source in ring.Old.Except(node.Fetched.Keys).Select(number => Nodes[number]))
         {
-            if (source.Stage != Stage.Old || without == RoundRule.MoveChecksEpoch)
+            if (IsSynced(source) && (source.Stage != Stage.Old || without == RoundRule.MoveChecksEpoch))
                 yield return ($"fetch@{n}<{source.Number}", () => Fetch(node, source));
         }
         var needed = node.Fetched.ContainsValue(true) ? ring.Old.Length : (ring.Old.Length + 1) / 2;
@@ -124,8 +131,10 @@ internal sealed class ModelStores(ModelRing ring, RoundRule without)
         node.Refilled.Clear();
     }
 
-    private bool CanCompare(ModelNode node, ModelNode source) =>
-        ring.HoldersAt(source.Stage).Contains(source.Number) && (source.Stage == Stage.Old) == (node.Stage == Stage.Old);
+    private bool IsSynced(ModelNode source) => source.Unsynced.Count == 0 || without == RoundRule.FillsAwaitTheQueue;
+
+    private bool CanCompare(ModelNode node, ModelNode source) => IsSynced(source)
+        && ring.HoldersAt(source.Stage).Contains(source.Number) && (source.Stage == Stage.Old) == (node.Stage == Stage.Old);
 
     private void HandOff(ModelNode node)
     {

@@ -2,6 +2,7 @@ using Dynamo.Client;
 using Dynamo.Client.DataTypes;
 using Dynamo.Client.Indexes;
 using Dynamo.Client.Typed;
+using Dynamo.Core.Linearizable;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Storage;
@@ -29,6 +30,27 @@ public sealed class RequestTests
         })]));
 
         Assert.Equal("320", stage.TextOf("sum"));
+    });
+
+    [Fact]
+    public void One_read_answers_all_gets_that_wait_for_a_write() => Run(stage =>
+    {
+        const int Readers = 7;
+        var claimed = stage.Claim("ann", "1");
+        foreach (var node in stage.Cluster.Nodes) node.Disk.Stall = TimeSpan.FromMilliseconds(100);
+        var put = stage.Client.PutIfUnchangedAsync(KeyOf("ann"), Bytes("2"), claimed.Context);
+        stage.Pass(0.15);
+        var gets = Enumerable.Range(0, Readers).Select(_ => stage.Client.GetAsync(KeyOf("ann"))).ToArray();
+        stage.Pass(0.1);
+        var reads = 0;
+        stage.Cluster.World.Arrived += (_, message) =>
+            reads += (message as StepBatch)?.Steps.Count(step => step.Step == RoundStep.Read) ?? 0;
+
+        stage.Await(put);
+
+        Assert.All(stage.Await(Task.WhenAll(gets)), got => Assert.Equal(Bytes("2"), Assert.Single(got.Values).ToArray()));
+        var peers = stage.Cluster.Nodes.Count - 1;
+        Assert.InRange(reads, 1, peers);
     });
 
     [Fact]

@@ -44,8 +44,13 @@ internal sealed class RoundModel(ModelRing ring, RoundRule without, Random? rand
         {
             var n = node.Number;
             var isFree = without == RoundRule.OneRoundPerNode || !running.Any(request => request.At == node);
-            foreach (var kind in Kinds.Where(kind => isFree && ring.HoldersAt(node.Stage).Contains(n)))
-                yield return ($"{kind}@{n}", () => Begin(kind, node));
+            foreach (var kind in Kinds.Where(kind => ring.HoldersAt(node.Stage).Contains(n)))
+            {
+                if (isFree) yield return ($"{kind}@{n}", () => Add(kind, node).Request.Begin());
+                else yield return ($"queue-{kind}@{n}", () => Enqueue(kind, node));
+            }
+            if (node.Waiting.Requests.Any() && !running.Any(request => request.At == node && request.HasBegun))
+                yield return ($"next@{n}", () => node.Waiting.TakeTurn()!.Request.Begin());
             foreach (var other in Stores.Nodes.Where(other => other != node))
             {
                 if (ring.HoldersAt(node.Stage).Contains(n))
@@ -80,7 +85,13 @@ internal sealed class RoundModel(ModelRing ring, RoundRule without, Random? rand
         return history.WhyNot();
     }
 
-    private void Begin(string kind, ModelNode node)
+    private void Enqueue(string kind, ModelNode node)
+    {
+        var (request, operation) = Add(kind, node);
+        node.Waiting.Add(request, operation);
+    }
+
+    private (ModelRequest Request, RegisterOperation Operation) Add(string kind, ModelNode node)
     {
         var number = _requests.Count + 1;
         var reads = _requests.FindAll(request => request.Record is { Verb: Verb.Get, IsOk: true });
@@ -107,7 +118,7 @@ internal sealed class RoundModel(ModelRing ring, RoundRule without, Random? rand
             ? RestoreOf(record, context, node)
             : ChangeOf(record, context, node);
         _requests.Add(new ModelRequest(this, node, record, operation, clockLeadMs: random?.Next(3) ?? 0));
-        _requests[^1].Begin();
+        return (_requests[^1], operation);
     }
 
     private RegisterOperation ChangeOf(Operation record, CausalContext context, ModelNode node)
@@ -157,5 +168,6 @@ internal sealed class RoundModel(ModelRing ring, RoundRule without, Random? rand
         ClusterMs += 10;
         Sent.Clear();
         foreach (var request in _requests) request.InFlight.Clear();
+        foreach (var node in Stores.Nodes) node.Unsynced.Clear();
     }
 }

@@ -14,6 +14,10 @@ public sealed class RoundModelTests
     private static readonly Dictionary<string, double> Rates = new()
     {
         ["deliver"] = 20,
+        ["apply"] = 60,
+        ["fail-commit"] = 0.3,
+        ["late"] = 0.1,
+        ["lag"] = 0.01,
         ["resume"] = 5,
         ["time-out"] = 0.05,
         ["give-up"] = 0.005,
@@ -101,7 +105,11 @@ public sealed class RoundModelTests
         foreach (var letter in step)
         {
             var asks = request.InFlight.FindAll(ask => ask.Serial == serial);
+            var own = asks.Find(ask => ask.Request.IsOwn);
             if (letter == 'x') request.GiveUp();
+            else if (letter == 'l') request.ChaseLateVotes();
+            else if (letter == 'a' && own is not null) request.Apply(own);
+            else if (letter == 'f' && own is not null) request.FailCommit(own);
             else if (letter != 'r' && asks.Find(ask => ask.Node.Name == $"{letter}") is { } ask) request.Deliver(ask);
             if (letter != 'r') continue;
             asks.ForEach(request.TimeOut);
@@ -112,14 +120,24 @@ public sealed class RoundModelTests
 
     private static void Walk(string owners, int seeds)
     {
-        var (ring, decided) = (new ModelRing(owners), 0);
+        var (ring, decided, lostWhileMoving) = (new ModelRing(owners), 0, 0);
         for (var seed = 0; seed < seeds; seed++)
         {
             var (model, course) = Walk(ring, new Random(seed));
             Assert.True(model.Violation() is null, $"seed {seed}: {model.Violation()}\n{string.Join(' ', course)}");
             decided += model.Requests.Count(request => request.Record is { IsWrite: true, IsOk: true });
+            if (LosesDiskWhileMoving(course)) lostWhileMoving++;
         }
+        Assert.True(!ring.Changes || lostWhileMoving >= seeds / 100, $"only {lostWhileMoving} moves met a lost disk");
         Assert.True(decided >= seeds / 10, $"only {decided} writes succeeded, so the courses show little");
+    }
+
+    // Between the first news of the plan and a receiver's report, and after a step that spread before its sync.
+    private static bool LosesDiskWhileMoving(List<string> course)
+    {
+        var kinds = course.ConvertAll(KindOf);
+        var began = Math.Max(kinds.IndexOf("hear"), kinds.IndexOf("apply"));
+        return kinds.Take(kinds.LastIndexOf("report")).Skip(began).Contains("lose-disk");
     }
 
     // Each action has a speed of its own, and a few are held back for long: some messages are very late.
@@ -155,7 +173,7 @@ public sealed class RoundModelTests
                 * Math.Pow(10, random.NextDouble() < stalls ? -1.5 - (2 * random.NextDouble()) : random.NextDouble() - 0.5);
     }
 
-    private static string KindOf(string action) => action.Split('@')[0];
+    private static string KindOf(string action) => action.Split('@')[0].Replace("queue-", "", StringComparison.Ordinal);
 
     private static IEnumerable<(string Name, Action Run)> StepsOf(RoundModel model)
     {
@@ -165,11 +183,17 @@ public sealed class RoundModelTests
             {
                 var step = $"{i}:{ask.Request.Step}{ask.Serial}>{ask.Node}";
                 yield return ($"deliver@{step}", () => request.Deliver(ask));
+                if (request.MayApply(ask)) yield return ($"apply@{step}", () => request.Apply(ask));
+                if (request.At.Unsynced.Contains(ask))
+                    yield return ($"fail-commit@{step}", () => request.FailCommit(ask));
                 if (!request.IsOver && ask.Serial == request.Serial)
                     yield return ($"time-out@{step}", () => request.TimeOut(ask));
             }
             if (request.IsPaused) yield return ($"resume@{i}", request.Resume);
-            if (!request.IsOver) yield return ($"give-up@{i}", request.GiveUp);
+            if (request.IsOver || !request.HasBegun) continue;
+            yield return ($"late@{i}", request.ChaseLateVotes);
+            yield return ($"lag@{i}", () => request.HasFasterPeer = !request.HasFasterPeer);
+            yield return ($"give-up@{i}", request.GiveUp);
         }
     }
 }

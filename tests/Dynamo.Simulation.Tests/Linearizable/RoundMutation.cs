@@ -21,7 +21,8 @@ public enum RoundRule
     ReadsClosePromises,
     RefusalsAreAccepted,
     GapsAbstain,
-    OwnStoreFirst,
+    OwnVoteIsNeeded,
+    FillsAwaitTheQueue,
     RoundKeepsItsTables,
     JointQuorum,
     LaterRingAbstains,
@@ -34,6 +35,7 @@ public enum RoundRule
     ExpiryIsAWrite,
     PlainWritesHaveACondition,
     RestoresDescend,
+    OnlyEarlierWaitersShare,
 }
 
 /// <summary>The private state that a mutation changes, so that the product needs no switch for it.</summary>
@@ -54,9 +56,18 @@ internal static class RoundInternals
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_result")]
     public static extern ref (VersionSet State, string? Refusal) ResultOf(Round round);
 
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_needsOwnVote")]
+    public static extern ref bool NeedsOwnVoteOf(Round round);
+
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_tables")]
     public static extern ref QuorumGroup[] TablesOf(Electorate electorate);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "<Coordinators>k__BackingField")]
     public static extern ref ImmutableArray<NodeId> CoordinatorsOf(Electorate electorate);
+}
+
+internal static class TurnInternals<T>
+{
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_arrivalsBeforeTurn")]
+    public static extern ref long ArrivalsBeforeTurnOf(TurnQueue<T> queue);
 }

@@ -34,6 +34,8 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         _oracle = new Oracle(cluster);
         Demand(OpenRefills);
         cluster.Finish(ProbeAsync());
+        if (cluster.Shape.Buckets.ContainsKey(Workload.Registers))
+            _found.AddRange(new RegisterLiveness(cluster, workload, _oracle).Run());
         Follow();
         BackUp();
         if (_found.Count == 0 && cluster.State.Ring.IsSettled) ChangeRing();

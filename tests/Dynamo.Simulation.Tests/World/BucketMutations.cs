@@ -30,6 +30,11 @@ internal static class BucketMutations
                 return new Votes([.. votes.All.Select(vote => vote.Kind == VoteKind.Outbid ? Vote.InFavour : vote)]);
             case (WireMutation.ProposalsNotAdopted, Votes votes):
                 return new Votes([.. votes.All.Select(vote => vote.Set?.HasProposal() == true ? Vote.InFavour : vote)]);
+            case (WireMutation.LateVotesDropped, Votes votes)
+                when process.World.Cluster!.Members.All(node => node.Disk.Stall > TimeSpan.Zero):
+                return new Votes([.. votes.All.Select(_ => Vote.Abstention)]);
+            case (WireMutation.FullDisksOnlyAbstain, Votes votes):
+                return new Votes([.. votes.All.Select(vote => vote.Kind == VoteKind.Full ? Vote.Abstention : vote)]);
             case (WireMutation.RequirementsDropped, ClientBatch batch):
                 return new ClientBatch(
                     [.. batch.Requests.Select(request => request with { RequiresLinearizable = false })]);

@@ -50,6 +50,9 @@ public enum StorageMutation
 
     /// <summary>An old store is treated as a marked copy if it starts while another node is down.</summary>
     OldStoresTrustedInOutages = 1 << 11,
+
+    /// <summary>A comparison of hash trees does not wait for the commits that were queued before it.</summary>
+    ComparisonsSkipTheQueue = 1 << 12,
 }
 
 /// <summary>The back end of a simulated store: rows that outlive the process, and how to undo the last writes.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Storage.Store;
@@ -24,6 +25,8 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
     public override Task<ImmutableArray<Applied>> WriteAsync(
         ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null)
     {
+        if (mutations.IsEmpty && _disk.Mutation.HasFlag(StorageMutation.ComparisonsSkipTheQueue))
+            return Task.FromResult(ImmutableArray<Applied>.Empty);
         mutations = [.. mutations.Select(mutation => new Watched(mutation, this))];
         var committed = base.WriteAsync(mutations, named);
         if (!_disk.Mutation.HasFlag(StorageMutation.AckBeforeCommit)) return committed;
@@ -107,6 +110,9 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
             _writer.Close();
         }
 
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_prepared")]
+        private static extern ref Committed? PreparedOf(GroupCommit writer);
+
         private void Step()
         {
             _isBusy = true;
@@ -114,7 +120,9 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
             if (_writer.Prepare())
             {
                 var sync = TimeSpan.FromMicroseconds(_syncs ? random.Next(100, 2000) : 20);
-                After(sync + (_disk.Slowness * random.NextDouble()) + _disk.Stall, _writer.Commit);
+                var delay = (_disk.Slowness * random.NextDouble()) + _disk.Stall;
+                // A group that changes nothing does not go to the disk.
+                After(PreparedOf(_writer) is null ? sync : sync + delay, _writer.Commit);
             }
             else if (_writer.Failure is not null) After(TimeSpan.FromMilliseconds(100), _writer.CheckHealth);
             else _isBusy = false;

@@ -367,6 +367,12 @@ public enum WireMutation
     /// <summary>A coordinator does not learn of the proposals that other replicas have accepted.</summary>
     ProposalsNotAdopted,
 
+    /// <summary>A vote that a slow disk has delayed counts as an abstention.</summary>
+    LateVotesDropped,
+
+    /// <summary>A replica with a full disk abstains without saying why.</summary>
+    FullDisksOnlyAbstain,
+
     /// <summary>The option linearizable is never turned on, so its bucket has ordinary conditional puts.</summary>
     RoundsSkipped,
 
