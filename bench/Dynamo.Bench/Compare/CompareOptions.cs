@@ -14,6 +14,9 @@ internal sealed record Build(string? Label, string Path)
 
     public int Nodes { get; init; } = ProductNodes.Nodes;
 
+    /// <summary>Added to each fsync of the servers, as on a network disk.</summary>
+    public int SyncDelayMs { get; init; }
+
     private static string Beside => System.IO.Path.Combine(AppContext.BaseDirectory, "product");
 
     public static IReadOnlyList<Build> Default => [new Build(null, Beside)];

@@ -16,6 +16,7 @@ internal sealed class Peer : IAsyncDisposable
     private readonly List<Child> _children = [];
     private Child _client = null!;
     private int[] _paused = [];
+    private SlowSyncs? _syncs;
 
     private Peer(string name) => Name = name;
 
@@ -61,6 +62,7 @@ internal sealed class Peer : IAsyncDisposable
         string system, Build build, int valueBytes, CancellationToken cancellation)
     {
         var peer = new Peer(NameOf(system, build));
+        if (build.SyncDelayMs > 0) peer._syncs = new SlowSyncs { DelayMs = build.SyncDelayMs };
         if (IsProduct(system)) await peer.StartProductAsync(build, EngineOf(system), cancellation);
         else if (system == BareRocksDb.SystemName)
             await peer.StartFloorAsync(system, valueBytes, build.MemoryMiB, cancellation);
@@ -159,7 +161,7 @@ internal sealed class Peer : IAsyncDisposable
 
     private Child Start(IReadOnlyList<string> words)
     {
-        _children.Add(Child.Start(words));
+        _children.Add(Child.Start(words, _syncs));
         return _children[^1];
     }
 }

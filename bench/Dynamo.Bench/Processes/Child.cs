@@ -13,7 +13,8 @@ internal sealed class Child : IAsyncDisposable
 
     public int Id => _process.Id;
 
-    public static Child Start(IReadOnlyList<string> words)
+    /// <param name="syncs">Slows the process and its descendants; null: nothing does.</param>
+    public static Child Start(IReadOnlyList<string> words, SlowSyncs? syncs = null)
     {
         var start = new ProcessStartInfo(Environment.ProcessPath!)
         { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true };
@@ -22,7 +23,7 @@ internal sealed class Child : IAsyncDisposable
         foreach (var word in words) start.ArgumentList.Add(word);
         // As `dynamo up` does for the product's nodes: .NET would collect every few megabytes.
         start.Environment.TryAdd("DOTNET_GCgen0size", "0x4000000");
-        return new Child(Process.Start(start)!, string.Join(' ', words.Take(2)));
+        return new Child(syncs?.Start(start) ?? Process.Start(start)!, string.Join(' ', words.Take(2)));
     }
 
     /// <exception cref="BenchException">The process has ended.</exception>

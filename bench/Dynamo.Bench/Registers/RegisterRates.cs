@@ -1,79 +1,61 @@
 using Dynamo.Bench.Large;
-using Dynamo.Client;
-using Etcdserverpb;
-using Google.Protobuf;
-using EtcdCompare = Etcdserverpb.Compare;
 
 namespace Dynamo.Bench.Registers;
 
-/// <summary>The rates of gets, and of a get with its compare-and-set, in both systems in turns.</summary>
-internal sealed class RegisterRates(LoadedSystem dynamo, LoadedSystem etcd, int rounds, CancellationToken cancellation)
+/// <summary>The rates of requests for distinct keys and for one hot key, in both systems in turns.</summary>
+internal sealed class RegisterRates(IRegisters dynamo, IRegisters etcd, int rounds, CancellationToken cancellation)
 {
-    private readonly DataSet _data = dynamo.Data;
+    private static readonly string HotKey = DataSet.KeyOf(0);
+
+    private readonly int _keys = dynamo.System.Data.Keys;
     private int _lastKey;
 
     public async Task RunAsync()
     {
+        foreach (var store in new[] { dynamo, etcd }) await store.System.ForEachAsync(0, _keys, store.ClaimAsync);
         Console.WriteLine($"| {Throughput.Heading} | AkkaDynamo | etcd | Ratio |");
         Console.WriteLine("|---|---|---|---|");
-        var claims = await dynamo.ForEachAsync(0, _data.Keys, ClaimAsync);
-        var etcdClaims = await etcd.ForEachAsync(0, _data.Keys, key => SwapInEtcdAsync(key, revision: 0));
-        Console.WriteLine($"| Puts if absent, once | {claims} | {etcdClaims} | |");
-        await CompareAsync("Gets", GetAsync, GetRevisionAsync);
-        await CompareAsync("A get and its compare-and-set", UpdateAsync, UpdateInEtcdAsync);
-        Console.WriteLine($"Requests that were retried: {dynamo.Retries}; in etcd: {etcd.Retries}");
+        await CompareAsync("Gets", store => TurnAsync(store, () => store.GetAsync(NextKey())));
+        await CompareAsync("A get and its swap", store => SwapsAsync(store, NextKey));
+        await CompareAsync("Claims of new keys", store => TurnAsync(store, () => store.ClaimAsync(NewKey())));
+        await CompareAsync("Swaps of one key by 64 writers", store => SwapsAsync(store, () => HotKey));
+        await CompareAsync("Swaps of one writer beside 64 readers", SwapsBesideReadersAsync);
+        Console.WriteLine($"Requests that were retried: {dynamo.System.Retries}; in etcd: {etcd.System.Retries}");
     }
 
-    private static DynamoKey KeyOf(string name) => new(name, RegistersCommand.Bucket);
-
-    private async Task CompareAsync(string name, Func<string, Task> inDynamo, Func<string, Task> inEtcd)
+    private async Task CompareAsync(string name, Func<IRegisters, Task<Throughput>> turn)
     {
-        var phases = await Turns.AlternateAsync(rounds, [() => TurnAsync(dynamo, inDynamo), () => TurnAsync(etcd, inEtcd)]);
+        var phases = await Turns.AlternateAsync(rounds, [() => turn(dynamo), () => turn(etcd)]);
         Console.WriteLine($"| {name} | {phases[0]} | {phases[1]} | {phases[0].RatioTo(phases[1])} |");
     }
 
+    private Task<Throughput> TurnAsync(IRegisters store, Func<Task> operation) =>
+        store.System.RunOnNumbersAsync(Task.Delay(Turns.Turn, cancellation), count: 1, _ => operation());
+
+    // Only the swaps that succeed count.
+    private async Task<Throughput> SwapsAsync(IRegisters store, Func<string> nextKey)
+    {
+        var swaps = 0L;
+        var turn = await TurnAsync(store, async () =>
+        {
+            if (await store.GetAndSwapAsync(nextKey())) Interlocked.Increment(ref swaps);
+        });
+        return turn with { Operations = swaps };
+    }
+
+    private async Task<Throughput> SwapsBesideReadersAsync(IRegisters store)
+    {
+        var readers = TurnAsync(store, () => store.GetAsync(HotKey));
+        var swaps = 0L;
+        while (!readers.IsCompleted)
+        {
+            if (await store.GetAndSwapAsync(HotKey)) swaps++;
+        }
+        return await readers with { Operations = swaps };
+    }
+
     // The keys come in their scrambled order, so that no two requests in flight share one.
-    private Task<Throughput> TurnAsync(LoadedSystem system, Func<string, Task> operation) => system.RunOnNumbersAsync(
-        Task.Delay(Turns.Turn, cancellation), count: 1,
-        _ => operation(DataSet.KeyOf(Interlocked.Increment(ref _lastKey) % _data.Keys)));
+    private string NextKey() => DataSet.KeyOf(Interlocked.Increment(ref _lastKey) % _keys);
 
-    private async Task ClaimAsync(string key)
-    {
-        var claim = await dynamo.Dynamo.TryPutIfAbsentAsync(KeyOf(key), _data.NextValue());
-        // A retry may find its own first attempt.
-        if (claim.Error is { } error and not DynamoConditionException) throw error;
-    }
-
-    private async Task<DynamoContext> GetAsync(string key)
-    {
-        var got = await dynamo.Dynamo.GetAsync(KeyOf(key));
-        return got.IsFound ? got.Context : throw new BenchException($"{key} was put, and is not found");
-    }
-
-    private async Task UpdateAsync(string key)
-    {
-        var context = await GetAsync(key);
-        await dynamo.Dynamo.PutIfUnchangedAsync(KeyOf(key), _data.NextValue(), context);
-    }
-
-    private async Task<long> GetRevisionAsync(string key)
-    {
-        var range = await etcd.EtcdClient.GetAsync(new RangeRequest { Key = ByteString.CopyFromUtf8(key) });
-        return range.Kvs is [var found] ? found.ModRevision : throw new BenchException($"{key} is not found in etcd");
-    }
-
-    private async Task UpdateInEtcdAsync(string key)
-    {
-        var revision = await GetRevisionAsync(key);
-        if (!await SwapInEtcdAsync(key, revision)) throw new BenchException($"{key} has changed in etcd");
-    }
-
-    private async Task<bool> SwapInEtcdAsync(string key, long revision)
-    {
-        var name = ByteString.CopyFromUtf8(key);
-        var isUnchanged = new EtcdCompare { Key = name, Target = EtcdCompare.Types.CompareTarget.Mod, ModRevision = revision };
-        var put = new PutRequest { Key = name, Value = ByteString.CopyFrom(_data.NextValue()) };
-        var transaction = new TxnRequest { Compare = { isUnchanged }, Success = { new RequestOp { RequestPut = put } } };
-        return (await etcd.EtcdClient.TransactionAsync(transaction)).Succeeded;
-    }
+    private string NewKey() => DataSet.KeyOf(_keys + Interlocked.Increment(ref _lastKey));
 }

@@ -1,8 +1,8 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using Dynamo.Bench.Processes;
 
-namespace Dynamo.Bench.Tail;
+namespace Dynamo.Bench.Processes;
 
 /// <summary>
 /// Delays a program's fsync and fdatasync calls through seccomp_unotify(2). Unlike a preloaded library, that also works for
@@ -57,11 +57,31 @@ internal sealed partial class SlowSyncs
             : throw new BenchException($"a slow disk needs seccomp notifications: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
-    private unsafe void Serve(int listener)
+    // On a busy machine, each sync would wait for this thread's turn. Real-time priority needs privileges.
+    private static unsafe void RaisePriority()
     {
-        // On a busy machine, each sync would wait for this thread's turn. Real-time priority needs privileges.
         var (realTime, none) = (1, 0);
         if (SetScheduler(0, FirstInFirstOut, &realTime) < 0) _ = SetScheduler(0, Normal, &none);
+    }
+
+    // .NET's timers are several milliseconds late.
+    private static void ResumeWhenDue(int listener, BlockingCollection<(long Id, long Since, int DelayMs)> held)
+    {
+        RaisePriority();
+        foreach (var (id, since, delayMs) in held.GetConsumingEnumerable())
+        {
+            var left = TimeSpan.FromMilliseconds(delayMs) - Stopwatch.GetElapsedTime(since);
+            if (left > TimeSpan.Zero) _ = Sleep((uint)left.TotalMicroseconds);
+            Resume(listener, id);
+        }
+        held.Dispose();
+    }
+
+    private unsafe void Serve(int listener)
+    {
+        var held = new BlockingCollection<(long Id, long Since, int DelayMs)>();
+        new Thread(() => ResumeWhenDue(listener, held)) { IsBackground = true, Name = "held syncs" }.Start();
+        RaisePriority();
         var notification = stackalloc long[10];
         var poll = new PollEntry(listener, Readable, 0);
         while (Poll(&poll, 1, -1) < 0 || (poll.Happened & HungUp) == 0)
@@ -69,9 +89,10 @@ internal sealed partial class SlowSyncs
             new Span<long>(notification, 10).Clear();
             if (Ioctl(listener, Receive, notification) < 0) continue;
             var id = notification[0];
-            if (DelayMs is > 0 and var delay) _ = Task.Delay(delay).ContinueWith(_ => Resume(listener, id), TaskScheduler.Default);
+            if (DelayMs is > 0 and var delay) held.Add((id, Stopwatch.GetTimestamp(), delay));
             else Resume(listener, id);
         }
+        held.CompleteAdding();
     }
 
     // Fails if the caller has ended meanwhile.
@@ -92,6 +113,9 @@ internal sealed partial class SlowSyncs
 
     [LibraryImport("libc", EntryPoint = "sched_setscheduler")]
     private static unsafe partial int SetScheduler(int thread, int policy, int* priority);
+
+    [LibraryImport("libc", EntryPoint = "usleep")]
+    private static partial int Sleep(uint microseconds);
 
     [LibraryImport("libc", EntryPoint = "poll")]
     private static unsafe partial int Poll(PollEntry* entries, ulong count, int timeoutMs);
