@@ -72,6 +72,9 @@ public sealed class Chaos
         new(TimeSpan.FromMicroseconds(50), TimeSpan.FromMilliseconds(40), Stalls: 0.02, Breaks: 0.002, Backpressure: 0.1);
     private static readonly TimeSpan AimLimit = TimeSpan.FromSeconds(3);
 
+    // Long enough for a message on a good network.
+    private static readonly TimeSpan SpreadTime = TimeSpan.FromMilliseconds(20);
+
     // Of a replica, a client's attempt, a request and readmission.
     private static readonly int[] TimeoutsMs = [500, 500, 1000, 1000, 2000, 3000, 4000];
     private readonly History _history;
@@ -130,6 +133,7 @@ public sealed class Chaos
         if (network > 1) AlternateNetwork(_cluster.Stream("bad network"), isBad: network == 2);
         if (_random.Next(4) > 0 && _scenario.StallsRepair) StallRepair();
         if (_scenario.Reaps) Alternate();
+        if (_scenario.StrikesSpreadCommits) AwaitSpreadCommit(_cluster.Stream("spread commits"));
         Next();
     }
 
@@ -250,6 +254,35 @@ public sealed class Chaos
             else if (!IsCalm) StrikeAny();
             Next();
         }
+    }
+
+    // The next write that a store announces reaches the other replicas, and its own commit stalls, fails or is lost.
+    private void AwaitSpreadCommit(Random random)
+    {
+        var world = _cluster.World;
+        world.At(TimeSpan.FromMilliseconds(random.Next(500, 2500)), () => world.Announced = OnAnnounced);
+
+        void OnAnnounced(SimProcess process)
+        {
+            world.Announced = null;
+            if (_isOver) return;
+            AwaitSpreadCommit(random);
+            if (IsCalm) return;
+            var node = _cluster.Nodes.Single(node => node.Process == process);
+            var fault = random.GetItems([Fault.StalledDisk, Fault.FullDisk, Fault.Crash], 1)[0];
+            Meetings.Count(fault, node, IsOtherActive(node));
+            if (fault == Fault.StalledDisk) Strike(fault, node, SpreadTime);
+            else DelayCommitAndStrike(fault, node);
+        }
+    }
+
+    private void DelayCommitAndStrike(Fault fault, SimNode node)
+    {
+        Stall([node], 2 * SpreadTime, SpreadTime);
+        _cluster.World.At(SpreadTime, () =>
+        {
+            if (!_isOver && node.Process.IsAlive) Strike(fault, node, 10 * SpreadTime);
+        });
     }
 
     private void StrikeAny()

@@ -41,6 +41,7 @@ public sealed record Scenario
         ["feeds"] = new() { HasAbsentConsumer = true, Reaps = true, Focus = Step.Delete },
         ["indexes"] = new() { HasIndex = true },
         ["linearizable"] = new() { HasRegisters = true, FocusesOnRegisters = true },
+        ["spread-commits"] = new() { HasRegisters = true, StrikesSpreadCommits = true, Focus = Step.OwnData },
         ["lasting"] = new() { HasLastingFaults = true },
         ["lasting-registers"] = new() { HasLastingFaults = true, HasRegisters = true },
         ["declared-indexes"] = new() { HasIndex = true, IsIndexDeclared = true, Nodes = 4, ChangesRing = true },
@@ -165,6 +166,9 @@ public sealed record Scenario
     /// <summary>Nearly all requests are theirs, and the seed draws the ring, its changes and the reaping.</summary>
     public bool FocusesOnRegisters { get; init; }
 
+    /// <summary>Coordinators' commits stall, fail or are lost after the other replicas have got the write.</summary>
+    public bool StrikesSpreadCommits { get; init; }
+
     /// <inheritdoc cref="Tenant"/>
     public bool HasTenant { get; init; }
 
@@ -276,6 +280,7 @@ public sealed record Scenario
             BacksUp = random.Next(4) == 0,
             Rebuilds = true,
         }
+        : StrikesSpreadCommits ? this with { Nodes = random.Next(3, 5), ChangesRing = random.Next(4) == 0 }
         : HasAbsentConsumer ? this with { ChangesRing = random.Next(4) == 0, ChangesN = random.Next(4) == 0 }
         : HasIndex ? this with { Reaps = random.Next(2) == 0, ChangesRing = random.Next(3) == 0 }
         : HasLastingFaults && HasRegisters ? this with
@@ -305,7 +310,7 @@ public sealed record Scenario
         : this;
 
     /// <summary>An idle cluster takes most of a run's CPU time, so more workers cost little, unless their steps are large.</summary>
-    public int Workers => FocusesOnRegisters ? 1 : IsSwarm ? 4 : Sites > 1 ? 5 : IsIndexDeclared ? 1 : HasJournals ? 2
+    public int Workers => FocusesOnRegisters ? 1 : IsSwarm || StrikesSpreadCommits ? 4 : Sites > 1 ? 5 : IsIndexDeclared ? 1 : HasJournals ? 2
         : HasTenant || HasIndex || Focus is Step.Export or Step.Race or Step.Batch ? 6 : 16;
 
     public int RegisterWorkers => FocusesOnRegisters ? 6 : HasRegisters ? 3 : 0;

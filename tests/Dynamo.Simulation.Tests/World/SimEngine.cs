@@ -13,6 +13,7 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
         new SimReads(process, disk)),
         IStorageEngine
 {
+    private readonly SimProcess _process = process;
     private readonly SimDisk _disk = disk;
 
     /// <summary>Tombstones of the node's own records that were reaped.</summary>
@@ -28,6 +29,7 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
         if (mutations.IsEmpty && _disk.Mutation.HasFlag(StorageMutation.ComparisonsSkipTheQueue))
             return Task.FromResult(ImmutableArray<Applied>.Empty);
         mutations = [.. mutations.Select(mutation => new Watched(mutation, this))];
+        if (named is not null) named += _ => _process.World.Announced?.Invoke(_process);
         var committed = base.WriteAsync(mutations, named);
         if (!_disk.Mutation.HasFlag(StorageMutation.AckBeforeCommit)) return committed;
         var minting = new MintingStore(Store, () => LastCommit);

@@ -71,6 +71,9 @@ public sealed class SimWorld
     /// <summary>Told of each message that arrives from another process.</summary>
     public Action<SimProcess, object>? Arrived { get; set; }
 
+    /// <summary>A store has announced a write to its coordinator, and is about to sync it.</summary>
+    public Action<SimProcess>? Announced { get; set; }
+
     public List<SimCluster> Clusters { get; } = [];
 
     /// <summary>The latest cluster, for a tampering serializer that has to know the true state.</summary>
