@@ -9,8 +9,7 @@ namespace Dynamo.Page.Tests;
 /// <summary>Takes the pictures of docs/operate/live-page.md from a real cluster, when it is asked to.</summary>
 public sealed class PictureTests : IAsyncLifetime
 {
-    // Few partitions are told apart in a small picture.
-    private readonly LiveCluster _cluster = new("--nodes", "5", "--set", "dynamo.ring.partitions=64");
+    private readonly LiveCluster _cluster = new("--nodes", "5");
     private readonly CancellationTokenSource _ended = new();
     private readonly List<string> _errors = [];
 
