@@ -45,7 +45,8 @@ internal sealed record Dispute
     public static string Outvoted(NodeId self) =>
         $"node {self} has the history of a restore or a start from copies, but most members run without that "
         + "recovery or on new disks, so it serves no requests. To keep the cluster without the recovery, start it on "
-        + "its own volume or empty";
+        + "its own volume or empty. To keep the recovery, start the other members empty, or with the file is-a-copy in "
+        + "their data directories";
 
     /// <summary>The peer has shown a recovery that would end this node's history.</summary>
     public Dispute WithRecovered(NodeId peer, ClusterState difference, ClusterState own)

@@ -96,7 +96,11 @@ internal sealed record RecoveryRounds(NodeId Self)
         // A peer that has merely lost its disk does not withdraw its refusal.
         var stillRefuses = Dispute.Earlier.Contains(peer) && theirs.Founding != calls.Stamp.Founding;
         if (theirs != default && calls.HasEndedHistoryOf(theirs))
+        {
             next = next with { Met = Met.Remove(peer), Dispute = next.Dispute.WithEarlier(peer) };
+            // A refill of the earlier history would pass for one of this history, whose store abstains.
+            difference = difference with { Entries = difference.Entries.Without(EntryTag.StoreReplaced) };
+        }
         else if (Exchanging.Contains(peer) && !stillRefuses) next = next.Agrees(peer);
         (state, difference) = RingRecovery.Align(state, Self, difference);
         return (next, GossipExchange.Accept(state, peer, difference));
