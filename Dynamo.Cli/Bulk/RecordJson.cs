@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Dynamo.Cli.Options;
 using Dynamo.Client;
@@ -9,6 +10,9 @@ namespace Dynamo.Cli.Bulk;
 /// <summary>The export format as JSON. A key's first value is inline, and any others are in "siblings".</summary>
 internal static class RecordJson
 {
+    private static readonly string[] ExportedTimes =
+        ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
+
     public static void Write(Utf8JsonWriter json, KeyRecord record)
     {
         json.WriteStartObject();
@@ -58,6 +62,7 @@ internal static class RecordJson
 
     public static DateTimeOffset? ParseTime(string? text) =>
         text is null ? null
+        : DateTimeOffset.TryParseExact(text, ExportedTimes, null, DateTimeStyles.AssumeUniversal, out var exact) ? exact
         : TimeSyntax.Default.ParseWritten(text) is { Kind: DateTimeKind.Utc } time ? new DateTimeOffset(time)
         : throw new BadRecordException($"expires must be a time with a zone, as 2030-01-31T12:00:00Z (got '{text}')");
 
