@@ -41,7 +41,8 @@ public sealed class StoreDumpTests : IDisposable
         var hints = store.HintCounts().SelectMany(count => store.ScanHints(count.Owner, null, 1000)).ToArray();
         var records = store.Scan(KeyRange.All.First, KeyRange.All.Last, null, 1000).Concat(hints);
         Assert.NotEmpty(items);
-        Assert.Equal(Sorted(records.Select(stored => new BackupItem(stored.Key, stored.Record.Versions))), Sorted(items));
+        var committed = records.Select(stored => new BackupItem(stored.Key, stored.Record.Versions.Committed()));
+        Assert.Equal(Sorted(committed.Where(item => !item.Set.IsEmpty)), Sorted(items));
         Assert.Equal((items.Count, hints.Length, 0), (header.Records, summary.Hints, summary.Damaged));
         Assert.Equal(store.GetMeta("cluster"), header.State.ToArray());
     }
