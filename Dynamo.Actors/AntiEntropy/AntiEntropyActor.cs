@@ -131,12 +131,20 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     }
 
     // A peer may have voted on a step that this store still syncs, and lost its disk since. Its refill must find that
-    // ballot here, so a comparison begins after the queued commits have succeeded or failed.
+    // ballot here, so a comparison begins after that commit has succeeded or failed.
     private void OnTreeRequest(TreeRequest request)
     {
-        if (request.Request is TreeRoots && View.State.BucketTable.Linearizable.Count > 0)
-            _engine.WriteAsync([]).PipeTo(Self, Sender, success: _ => request, failure: _ => request);
-        else Sender.Tell(Answer(request.Request, request.Partitions));
+        if (request.Request is TreeRoots && _engine.AnnouncedSteps is { IsCompleted: false } commit)
+        {
+            var (self, asker) = (Self, Sender);
+            commit.ContinueWith(
+                _ => self.Tell(request, asker),
+                CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+            return;
+        }
+        // That commit may have ended since the turn began.
+        _trees.TakeCommits();
+        Sender.Tell(Answer(request.Request, request.Partitions));
     }
 
     private IWireMessage Answer(object request, int? partitions) => request switch

@@ -185,10 +185,15 @@ internal sealed class LinearizableRequests(RequestContext context)
         {
             _running.Remove(ended);
             context.Admission.EndDelegation(call);
+            if (last is RoundEffect.PassOn && !ended.FasterPeers.IsEmpty)
+            {
+                Detour(call, operation, ended.FasterPeers);
+                return;
+            }
             if (hasTurn) _freed.Enqueue(key);
             if (last is RoundEffect.Decided decided) Answer(call, decided, hasTurn);
             else if (last is RoundEffect.Failed failed) _replies.Reply(call, failed);
-            else if (!mayDetour || !TryDetour(call, operation)) PassOn(call, hasTurn);
+            else PassOn(call, hasTurn);
         }
     }
 
@@ -204,21 +209,24 @@ internal sealed class LinearizableRequests(RequestContext context)
         }
     }
 
-    // The faster stores may be full or refilling. The request then comes back, and waits for the own store.
-    private bool TryDetour(ClientCall call, RegisterOperation operation)
+    // The request keeps the key's turn, so that this node starts no rival round while a peer coordinates. The faster
+    // stores may be full or refilling. The request then comes back, and waits for the own store.
+    private void Detour(ClientCall call, RegisterOperation operation, IReadOnlyList<NodeId> faster)
     {
-        var faster = context.Stores.FasterCoordinators(ElectorateOf(call.Request.Key), context.View);
-        if (faster.IsEmpty) return false;
-        context.Stores.Probe(call.Request.Key);
+        var (key, began) = (call.Request.Key, context.Now);
+        context.Stores.Probe(key);
         ForgetWrite(call);
-        var relayed = ForwardAsync(call, faster, reply =>
+        context.Admission.BeginDelegation(call);
+        context.Asks.Await(call, Relay.StartAsync(context, call, faster), (reply, failure) =>
         {
-            if (reply.Refusal() is null or RefusalKind.Overloaded) context.Replies.Add(call, reply);
+            context.Admission.EndDelegation(call);
+            _freed.Enqueue(key);
+            // This node sends no steps meanwhile, so nothing else would show that the peers are as slow as it is.
+            foreach (var peer in faster) context.Stores.NoteRound(peer, context.Now - began);
+            if (reply is null) context.Replies.AddFailure(call, failure!);
+            else if (reply.Refusal() is null or RefusalKind.Overloaded) context.Replies.Add(call, reply);
             else AwaitTurn(call, operation, mayDetour: false);
         });
-        // This node sends no steps meanwhile, so nothing else would show that the peers are as slow as it is.
-        foreach (var peer in faster) context.Stores.Time(peer, relayed);
-        return true;
     }
 
     private void PassOn(ClientCall call, bool hadTurn)
@@ -232,18 +240,14 @@ internal sealed class LinearizableRequests(RequestContext context)
         else Refuse(call, $"node {view.Self} cannot coordinate the key: its store is refilling, full or failing");
     }
 
-    private void Forward(ClientCall call, IEnumerable<NodeId> nodes) => _ = ForwardAsync(call, nodes, reply =>
-    {
-        if (reply is RequestFailed { Kind: FailureKind.WrongNode }) AwaitCoordinator(call);
-        else context.Replies.Add(call, reply);
-    });
-
-    private Task<ClientReply> ForwardAsync(ClientCall call, IEnumerable<NodeId> nodes, Action<ClientReply> onReply)
+    private void Forward(ClientCall call, IEnumerable<NodeId> nodes)
     {
         if (call.Request is PutRequest put) context.Admission.RecentWrites.PassedOn(put.WriteId, put.Id);
-        var relayed = Relay.StartAsync(context, call, nodes);
-        context.Delegate(call, relayed, reply => onReply(reply!));
-        return relayed;
+        context.Delegate(call, Relay.StartAsync(context, call, nodes), reply =>
+        {
+            if (reply is RequestFailed { Kind: FailureKind.WrongNode }) AwaitCoordinator(call);
+            else context.Replies.Add(call, reply!);
+        });
     }
 
     // A partition that moves may have no coordinator until the plan has spread. The client's node then routes again.

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using Akka.Util;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Linearizable;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
@@ -19,6 +21,9 @@ internal sealed class RoundRunner(
 
     /// <summary>The request may go to a primary whose store is faster than this node's.</summary>
     public bool MayDetour { get; init; }
+
+    /// <summary>Those primaries, as of the round's last event.</summary>
+    public ImmutableArray<NodeId> FasterPeers { get; private set; } = [];
 
     public TimeSpan Deadline => call.Deadline;
 
@@ -55,9 +60,11 @@ internal sealed class RoundRunner(
     private RoundMoment Moment()
     {
         var voters = electorate();
+        var ownWait = round.OwnWait(context.View.Self, context.Now);
+        if (MayDetour) FasterPeers = context.Stores.FasterCoordinators(voters, context.View, ownWait);
         return new(context.View, voters, context.Now, context.Clock.NowMs, ThreadLocalRandom.Current.NextDouble())
         {
-            HasFasterPeer = MayDetour && !context.Stores.FasterCoordinators(voters, context.View).IsEmpty,
+            HasFasterPeer = !FasterPeers.IsEmpty,
         };
     }
 

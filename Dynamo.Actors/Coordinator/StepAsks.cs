@@ -104,7 +104,6 @@ internal sealed class StepAsks
             if (timed is { } id) _times.End(id);
             _ownWrites.Remove(request.Steps);
             if (response?.All.Length != batch.Length) response = null;
-            if (response is not null && isWrite) _times.NoteVotes(queue.Node, response.All);
             if (response is not null || !sent.IsComplete) Complete(sent, isAnswered: response is not null);
             for (var i = 0; i < batch.Length; i++)
                 batch[i].Handler.OnVote(batch[i].Ask, response?.All[i] ?? Vote.Abstention);

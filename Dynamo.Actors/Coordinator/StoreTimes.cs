@@ -10,8 +10,6 @@ namespace Dynamo.Actors.Coordinator;
 /// <summary>Times a coordinator's writes to the local store and to its peers' stores.</summary>
 internal sealed class StoreTimes(NodeServices node, IScheduler scheduler, PendingAsks asks)
 {
-    // The stores that have refused all steps of their last batch. A refusal is quick, whatever the disk does.
-    private readonly HashSet<NodeId> _refusing = [];
     private long _lastId;
 
     /// <summary>No write is lost, since asks time out. A relay costs CPU, so a stall must stand out from the usual ones.</summary>
@@ -33,20 +31,17 @@ internal sealed class StoreTimes(NodeServices node, IScheduler scheduler, Pendin
         if (Lags.Sent(store, id, scheduler.MonotonicClock)) asks.Await(new object(), write, (_, _) => End(id));
     }
 
-    /// <summary>Call with a store's votes on each batch of promises, proposals and commits.</summary>
-    public void NoteVotes(NodeId store, ImmutableArray<Vote> votes)
+    /// <summary>Counts a round that another node has run as one write of a step's duration to its store.</summary>
+    public void NoteRound(NodeId store, TimeSpan duration)
     {
-        if (votes.All(vote => vote.Kind is VoteKind.Abstains or VoteKind.Full)) _refusing.Add(store);
-        else _refusing.Remove(store);
+        var id = ++_lastId;
+        if (Lags.Sent(store, id, scheduler.MonotonicClock - (duration / Round.StepsPerRound))) End(id);
     }
 
     /// <inheritdoc cref="Electorate.FasterCoordinators"/>
-    public ImmutableArray<NodeId> FasterCoordinators(Electorate electorate, ClusterView view)
-    {
-        var timeout = node.Settings.Request.ReplicaTimeout;
-        var faster = electorate.FasterCoordinators(view, Lags, timeout, scheduler.MonotonicClock);
-        return faster.IsEmpty ? faster : faster.RemoveAll(_refusing.Contains);
-    }
+    public ImmutableArray<NodeId> FasterCoordinators(Electorate electorate, ClusterView view, TimeSpan ownWait) =>
+        electorate.FasterCoordinators(
+            view, Lags, ownWait, node.Settings.Request.ReplicaTimeout, scheduler.MonotonicClock);
 
     /// <summary>Call for each put that avoids the local store. The peers are timed by the puts that they get.</summary>
     public void Probe(StorageKey key)

@@ -13,6 +13,9 @@ internal sealed class NodeLags(TimeSpan timeout, int stallFactor)
 {
     // A node is an outlier from this multiple of the median lag.
     private const int OutlierFactor = 4;
+
+    // A node whose own store hangs may never time its peers again.
+    private static readonly TimeSpan PeakLifetime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan HalfLife = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MedianInterval = TimeSpan.FromMilliseconds(20);
@@ -36,9 +39,13 @@ internal sealed class NodeLags(TimeSpan timeout, int stallFactor)
         return true;
     }
 
-    /// <summary>Whether even the slowest recent request of a node was much faster than that of another.</summary>
-    public bool IsMuchFaster(NodeId node, NodeId than, TimeSpan now) =>
-        WorstLatencyOf(node, now) * OutlierFactor < WorstLatencyOf(than, now);
+    /// <summary>The latency of a node's slowest recent request, or the age of its timed one; zero if unknown.</summary>
+    public TimeSpan WorstLatencyOf(NodeId node, TimeSpan now)
+    {
+        if (_peers.Find(node) is not { } peer) return TimeSpan.Zero;
+        var peak = now - peer.AgedAt < PeakLifetime ? peer.Peak : TimeSpan.Zero;
+        return peer.Timed is null ? peak : Max(peak, now - peer.SentAt);
+    }
 
     public bool IsProbeDue(NodeId node, TimeSpan now) => _peers.Find(node) is { } peer && IsProbeDue(peer, now);
 
@@ -90,13 +97,6 @@ internal sealed class NodeLags(TimeSpan timeout, int stallFactor)
     }
 
     private static TimeSpan Max(TimeSpan a, TimeSpan b) => a > b ? a : b;
-
-    private TimeSpan WorstLatencyOf(NodeId node, TimeSpan now) => _peers.Find(node) switch
-    {
-        null => TimeSpan.Zero,
-        { Timed: null } peer => peer.Peak,
-        var peer => Max(peer.Peak, now - peer.SentAt),
-    };
 
     private bool IsProbeDue(Peer peer, TimeSpan now) => now - peer.SentAt >= (peer.Timed is null ? ProbeInterval : timeout);
 

@@ -30,6 +30,9 @@ internal readonly record struct RoundBasis(long Epoch, ulong PlanId, int N)
 /// </summary>
 internal sealed class Electorate
 {
+    // Of two equal stores, one may have to finish a running commit first, and so take twice as long.
+    private const int FasterFactor = 3;
+
     private readonly QuorumGroup[] _tables;
 
     public Electorate(ClusterState state, StorageKey key, int n)
@@ -69,11 +72,14 @@ internal sealed class Electorate
     /// qualify, so that no request comes back.
     /// </summary>
     /// <param name="stores">The latency of writes, to the own store and to the peers' stores.</param>
+    /// <param name="ownWait">See <see cref="Round.OwnWait"/>. Only one write to each store is timed at a time.</param>
     public ImmutableArray<NodeId> FasterCoordinators(
-        ClusterView view, NodeLags stores, TimeSpan replicaTimeout, TimeSpan now)
+        ClusterView view, NodeLags stores, TimeSpan ownWait, TimeSpan replicaTimeout, TimeSpan now)
     {
-        if (!stores.Avoids(view.Self, replicaTimeout, now)) return [];
+        if (ownWait < replicaTimeout && !stores.Avoids(view.Self, replicaTimeout, now)) return [];
+        var ownLatency = stores.WorstLatencyOf(view.Self, now);
+        var limit = (ownWait > ownLatency ? ownWait : ownLatency) / FasterFactor;
         var following = Coordinators.SkipWhile(node => node != view.Self).Skip(1);
-        return [.. following.Where(node => view.IsHealthy(node) && stores.IsMuchFaster(node, than: view.Self, now))];
+        return [.. following.Where(node => view.IsHealthy(node) && stores.WorstLatencyOf(node, now) < limit)];
     }
 }

@@ -14,8 +14,10 @@ namespace Dynamo.Core.Linearizable;
 internal sealed class Round(
     StorageKey key, RegisterOperation operation, TimeSpan deadline, TimeSpan replicaTimeout, bool hasTurn)
 {
+    /// <summary>The steps of a write that wait for a sync.</summary>
+    public const int StepsPerRound = 3;
+
     private const int MaxDoublings = 6;
-    private const int StepsPerRound = 3;
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(4);
 
     // Each write that this request has proposed, with the state that it makes.
@@ -57,6 +59,10 @@ internal sealed class Round(
     public TimeSpan DueAt => IsPaused || deadline < _resendAt ? deadline : _resendAt;
 
     private RoundStep Step => _request.Step;
+
+    /// <summary>How long the current step has waited for a vote of the own store that it needs.</summary>
+    public TimeSpan OwnWait(NodeId self, TimeSpan now) =>
+        _needsOwnVote && _tally.IsAwaited(self) ? now - _stepBeganAt : TimeSpan.Zero;
 
     public void Begin(RoundMoment at, List<RoundEffect> effects) => BeginRead(at, effects);
 
@@ -324,7 +330,7 @@ internal sealed class Round(
 
     private string CauseOfFailure(int needed, int had, NodeId self)
     {
-        if (had >= needed && _needsOwnVote && _tally.IsAwaited(self))
+        if (_needsOwnVote && _tally.IsAwaited(self) && (had >= needed || !_hasAskedOthers))
             return $"the store of its coordinator {self} has not voted in time";
         if (_tally.IsOutbid || had >= needed) return "other requests for it kept this one from finishing in time";
         var missing = NodeNames.MissingIn(key.Bucket, [.. _electorate.Voters.Except(_tally.InFavour)]);

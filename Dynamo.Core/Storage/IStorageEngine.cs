@@ -167,6 +167,11 @@ public interface IStorageEngine : IDisposable
     /// </param>
     Task<ImmutableArray<Applied>> WriteAsync(ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null);
 
+    /// <summary>
+    /// The last commit whose steps of rounds the store has announced before its sync. It is complete unless that sync runs.
+    /// </summary>
+    Task AnnouncedSteps => Task.CompletedTask;
+
     /// <summary>Drops all own records between two tokens, both included, without reading their values.</summary>
     /// <param name="digests">The XOR of the digests that the caller has seen in the range.</param>
     /// <returns>False: the range has changed since, and nothing was dropped.</returns>

@@ -55,6 +55,13 @@ internal sealed class GroupCommit
     /// <inheritdoc cref="IWriteJournal.IsOn"/>
     public bool IsJournaling { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <inheritdoc cref="IStorageEngine.AnnouncedSteps"/>
+    public Task AnnouncedSteps
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    } = Task.CompletedTask;
+
     /// <summary>As of the last commit.</summary>
     public StoreState State => _state;
 
@@ -156,8 +163,9 @@ internal sealed class GroupCommit
         }
     }
 
-    private static void AnnounceDots(CommitJob job)
+    private void AnnounceDots(CommitJob job)
     {
+        if (job is { DotsAssigned: not null, Mutations: [{ IsVote: true }, ..] }) AnnouncedSteps = job.Task;
         try
         {
             if (job.Failure is null) job.DotsAssigned?.Invoke(job.Results);

@@ -202,6 +202,8 @@ public class ReplicaStore : IStorageEngine
         return job.Task;
     }
 
+    public Task AnnouncedSteps => _writer.AnnouncedSteps;
+
     public Task SetMetaAsync(string name, byte[] value) => Submit(new CommitJob([]) { NamedValue = (name, value) });
 
     public async Task<bool> DropRangeAsync(Token first, Token last, ulong digests)

@@ -50,6 +50,52 @@ public sealed class TroubledNodeTests
         Assert.True(claim.IsCompletedSuccessfully, $"{claim.Exception}");
     });
 
+    [Theory]
+    [InlineData(1500, 120)]
+    [InlineData(2500, 200)]
+    public void Writes_go_around_a_slow_first_primary_although_its_peers_are_not_fast(int ownMs, int peerMs) => Run(stage =>
+    {
+        var claimed = stage.Claim("ann", "1");
+        foreach (var (i, node) in stage.PrimariesOf("ann").Index())
+            node.Disk.Stall = TimeSpan.FromMilliseconds(i == 0 ? ownMs : peerMs);
+
+        for (var i = 0; i < 20; i++)
+            claimed = stage.Await(stage.Client.PutIfUnchangedAsync(KeyOf("ann"), Bytes($"{i}"), claimed.Context));
+
+        Assert.Equal("19", stage.TextOf("ann"));
+    });
+
+    [Fact]
+    public void Writes_go_around_a_hung_first_primary_whose_peers_were_full() => Run(stage =>
+    {
+        var primaries = stage.PrimariesOf("ann");
+        foreach (var node in primaries[1..]) node.Disk.Room = DiskRoom.DeletesOnly;
+        stage.Fails<DynamoQuorumException>(stage.ClaimAsync("ann", "0"));
+        foreach (var node in primaries[1..]) node.Disk.Room = DiskRoom.Enough;
+        stage.Pass(1);
+        Hang(primaries[0]);
+
+        stage.Claim("ann", "1");
+
+        Assert.Equal("1", stage.TextOf("ann"));
+    });
+
+    [Fact]
+    public void A_refill_does_not_wait_for_a_hung_source_that_has_spread_no_step() => Run(stage =>
+    {
+        var nodes = stage.Cluster.Nodes;
+        stage.Claim("ann", "1");
+        stage.Pass(1);
+        Hang(nodes[0]);
+
+        stage.Cluster.Kill(nodes[1], losesTail: true);
+        nodes[1].Disk.Wipe();
+        stage.Cluster.Start(nodes[1]);
+        stage.Pass(10);
+
+        Assert.True(nodes[1].Engine!.Gaps.IsEmpty);
+    });
+
     [Fact]
     public void A_slow_coordinator_serves_a_put_that_its_faster_peer_cannot() => Run(options: LongGrace, test: stage =>
     {
@@ -140,6 +186,12 @@ public sealed class TroubledNodeTests
         stage.Pass(20);
         Assert.True(voter.Engine!.Gaps.IsEmpty);
     });
+
+    private static void Hang(SimNode node)
+    {
+        node.Disk.Stall = TimeSpan.FromMinutes(1);
+        _ = node.Engine!.SetMetaAsync("hang", [1]);
+    }
 
     // Each step of a round is one sync. The coordinator's next commit begins when a peer has got the step before it.
     private static void StallAfterSyncs(LinearizableStage stage, int syncs)

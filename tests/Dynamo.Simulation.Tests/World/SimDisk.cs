@@ -51,7 +51,7 @@ public enum StorageMutation
     /// <summary>An old store is treated as a marked copy if it starts while another node is down.</summary>
     OldStoresTrustedInOutages = 1 << 11,
 
-    /// <summary>A comparison of hash trees does not wait for the commits that were queued before it.</summary>
+    /// <summary>A comparison of hash trees does not wait for the commit of the steps that have spread.</summary>
     ComparisonsSkipTheQueue = 1 << 12,
 }
 

@@ -23,11 +23,12 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
 
     public new StoreGaps Gaps => _disk.Mutation.HasFlag(StorageMutation.IgnoresGaps) ? StoreGaps.None : base.Gaps;
 
+    public new Task AnnouncedSteps =>
+        _disk.Mutation.HasFlag(StorageMutation.ComparisonsSkipTheQueue) ? Task.CompletedTask : base.AnnouncedSteps;
+
     public override Task<ImmutableArray<Applied>> WriteAsync(
         ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null)
     {
-        if (mutations.IsEmpty && _disk.Mutation.HasFlag(StorageMutation.ComparisonsSkipTheQueue))
-            return Task.FromResult(ImmutableArray<Applied>.Empty);
         mutations = [.. mutations.Select(mutation => new Watched(mutation, this))];
         if (named is not null) named += _ => _process.World.Announced?.Invoke(_process);
         var committed = base.WriteAsync(mutations, named);
