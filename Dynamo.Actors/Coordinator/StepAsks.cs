@@ -22,8 +22,8 @@ internal interface IVoteHandler
 }
 
 /// <summary>
-/// Sends the steps of rounds to the replicas, in batches. An ask lasts until its requests' deadlines, so that slow disks
-/// can still vote. After dynamo.request.replica-timeout it leaves its queue's window, and alerts the failure detector.
+/// Sends the steps of rounds to the replicas, in batches. An ask lasts until its requests' deadlines, so that slow
+/// disks can still vote. After the replica timeout it leaves its queue's window, and alerts the failure detector.
 /// </summary>
 internal sealed class StepAsks
 {

@@ -13,8 +13,8 @@ namespace Dynamo.Actors.Storage;
 public readonly record struct MintItem(Mint Mint)
 {
     /// <summary>
-    /// Whether other replicas may get the write before it is on this node's disk. If that commit fails, the write exists
-    /// only elsewhere. This store decides conditions and the order of last writes, so it must not miss those.
+    /// Whether other replicas may get the write before it is on this node's disk. If that commit fails, the write
+    /// exists only elsewhere. This store decides conditions and the order of last writes, so it must not miss those.
     /// </summary>
     public bool MaySpreadEarly =>
         Mint is { Conflicts: ConflictMode.Siblings, Terms: null or { Condition: PutCondition.None }, Again: null };
@@ -29,7 +29,7 @@ public sealed record MintBatch(ImmutableArray<MintItem> Items, IActorRef? Notify
 /// <summary>The store has applied the batch and is syncing it. <see cref="Minted"/> or a failure follows.</summary>
 internal sealed record DotsAssigned(MintBatch Batch, ImmutableArray<Applied> Applied);
 
-/// <summary>The store has applied the steps and is syncing them. The real <see cref="Protocol.Votes"/> follow.</summary>
+/// <summary>The store has applied the steps and is syncing them. Its real votes follow.</summary>
 /// <param name="Votes">Those that the replica gives if its commit succeeds.</param>
 internal sealed record StepsApplied(StepBatch Batch, Vote[] Votes);
 

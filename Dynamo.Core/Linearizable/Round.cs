@@ -121,7 +121,8 @@ internal sealed class Round(
         else if (!_hasAskedOthers) UseDigestOf(record);
     }
 
-    private void UseDigestOf(VersionSet own) => _request = _request with { KnownDigest = VersionCodec.Digest(key, own) };
+    private void UseDigestOf(VersionSet own) =>
+        _request = _request with { KnownDigest = VersionCodec.Digest(key, own) };
 
     private bool Passes(Func<NodeId, bool> hasVoted, RoundMoment at) =>
         _electorate.IsQuorum(hasVoted) && (!_needsOwnVote || hasVoted(at.View.Self));
@@ -334,8 +335,9 @@ internal sealed class Round(
             return $"the store of its coordinator {self} has not voted in time";
         if (_tally.IsOutbid || had >= needed) return "other requests for it kept this one from finishing in time";
         var missing = NodeNames.MissingIn(key.Bucket, [.. _electorate.Voters.Except(_tally.InFavour)]);
-        return _electorate.Voters.Where(_tally.IsFull).ToArray() is [_, ..] full
-            ? $"too few of its primaries can store a value: there is a full disk on {NodeNames.Some([.. full])}{missing}"
+        var full = NodeNames.Some([.. _electorate.Voters.Where(_tally.IsFull)]);
+        return full.Length > 0
+            ? $"too few of its primaries can store a value: there is a full disk on {full}{missing}"
             : $"only {had} of the {needed} primaries needed have voted{missing}";
     }
 

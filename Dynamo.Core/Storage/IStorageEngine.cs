@@ -167,9 +167,7 @@ public interface IStorageEngine : IDisposable
     /// </param>
     Task<ImmutableArray<Applied>> WriteAsync(ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null);
 
-    /// <summary>
-    /// The last commit whose steps of rounds the store has announced before its sync. It is complete unless that sync runs.
-    /// </summary>
+    /// <summary>The last commit whose steps of rounds the store has announced before its sync.</summary>
     Task AnnouncedSteps => Task.CompletedTask;
 
     /// <summary>Drops all own records between two tokens, both included, without reading their values.</summary>

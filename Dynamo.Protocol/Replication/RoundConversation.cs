@@ -14,7 +14,7 @@ namespace Dynamo.Protocol;
 /// </summary>
 internal sealed record StepBatch(ImmutableArray<StepRequest> Steps) : StoreRequest
 {
-    /// <summary>A local coordinator, which learns the likely votes before the fsync. Never sent to another node.</summary>
+    /// <summary>A local coordinator, which learns the likely votes before the fsync. Not on the wire.</summary>
     public IActorRef? Notify { get; init; }
 }
 

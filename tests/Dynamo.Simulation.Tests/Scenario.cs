@@ -310,7 +310,8 @@ public sealed record Scenario
         : this;
 
     /// <summary>An idle cluster takes most of a run's CPU time, so more workers cost little, unless their steps are large.</summary>
-    public int Workers => FocusesOnRegisters ? 1 : IsSwarm || StrikesSpreadCommits ? 4 : Sites > 1 ? 5 : IsIndexDeclared ? 1 : HasJournals ? 2
+    public int Workers => FocusesOnRegisters ? 1 : IsSwarm || StrikesSpreadCommits ? 4 : Sites > 1 ? 5
+        : IsIndexDeclared ? 1 : HasJournals ? 2
         : HasTenant || HasIndex || Focus is Step.Export or Step.Race or Step.Batch ? 6 : 16;
 
     public int RegisterWorkers => FocusesOnRegisters ? 6 : HasRegisters ? 3 : 0;
@@ -324,7 +325,7 @@ public sealed record Scenario
         LocalBuckets = Sites > 1 ? [.. LocalBuckets, Workload.Registers] : LocalBuckets,
     };
 
-    /// <summary>A request may take half of it, which <see cref="Liveness.RegisterLiveness"/> needs on slow disks.</summary>
+    /// <summary>A request may take half of it, so the probes of slow disks need a long one.</summary>
     public TimeSpan Grace => TimeSpan.FromSeconds(Reaps ? 4 : HasLastingFaults && HasRegisters ? 24 : 8);
 
     /// <summary>The virtual time with faults and requests.</summary>

@@ -4,6 +4,7 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
 using Dynamo.Storage.Backend;
 using Dynamo.Storage.Dump;
 using Dynamo.Storage.RocksDb;

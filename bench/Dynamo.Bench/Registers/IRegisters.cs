@@ -87,7 +87,8 @@ internal sealed class EtcdRegisters(LoadedSystem system, EtcdClient leader) : IR
             ModRevision = revision,
         };
         var put = new PutRequest { Key = name, Value = ByteString.CopyFrom(system.Data.NextValue()) };
-        var transaction = new TxnRequest { Compare = { isUnchanged }, Success = { new RequestOp { RequestPut = put } } };
+        var write = new RequestOp { RequestPut = put };
+        var transaction = new TxnRequest { Compare = { isUnchanged }, Success = { write } };
         return (await leader.TransactionAsync(transaction)).Succeeded;
     }
 

@@ -134,7 +134,8 @@ internal sealed class ModelStores(ModelRing ring, RoundRule without)
     private bool IsSynced(ModelNode source) => source.Unsynced.Count == 0 || without == RoundRule.FillsAwaitTheQueue;
 
     private bool CanCompare(ModelNode node, ModelNode source) => IsSynced(source)
-        && ring.HoldersAt(source.Stage).Contains(source.Number) && (source.Stage == Stage.Old) == (node.Stage == Stage.Old);
+        && ring.HoldersAt(source.Stage).Contains(source.Number)
+        && (source.Stage == Stage.Old) == (node.Stage == Stage.Old);
 
     private void HandOff(ModelNode node)
     {

@@ -48,7 +48,8 @@ public sealed class RequestTests
 
         stage.Await(put);
 
-        Assert.All(stage.Await(Task.WhenAll(gets)), got => Assert.Equal(Bytes("2"), Assert.Single(got.Values).ToArray()));
+        var results = stage.Await(Task.WhenAll(gets));
+        Assert.All(results, got => Assert.Equal(Bytes("2"), Assert.Single(got.Values).ToArray()));
         var peers = stage.Cluster.Nodes.Count - 1;
         Assert.InRange(reads, 1, peers);
     });

@@ -53,7 +53,7 @@ public sealed class TroubledNodeTests
     [Theory]
     [InlineData(1500, 120)]
     [InlineData(2500, 200)]
-    public void Writes_go_around_a_slow_first_primary_although_its_peers_are_not_fast(int ownMs, int peerMs) => Run(stage =>
+    public void Writes_go_around_a_first_primary_that_is_the_slowest(int ownMs, int peerMs) => Run(stage =>
     {
         var claimed = stage.Claim("ann", "1");
         foreach (var (i, node) in stage.PrimariesOf("ann").Index())
