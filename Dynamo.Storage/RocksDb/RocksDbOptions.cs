@@ -74,10 +74,18 @@ internal static class RocksDbOptions
             $"min_blob_size={IBackend.MinBlobBytes};blob_file_size={fileBytes};blob_compression_type=kLZ4Compression",
             $"memtable_prefix_bloom_size_ratio={(hasPointReads ? "0.02" : "0")}",
             "memtable_whole_key_filtering=true",
-            // Queues are read from their head, across all the rows that were deleted there.
-            $"memtable_op_scan_flush_trigger={(table is Table.Due or Table.Hints ? 50_000 : 0)}",
+            $"memtable_op_scan_flush_trigger={MaxSkippedRows(table)}",
             $"block_based_table_factory={{{blocks}}}");
     }
+
+    // Queues are read from their head, across all the rows that were deleted there. Each linearizable put leaves such
+    // rows in the queues of expiries and tombstones, which are read every second.
+    private static int MaxSkippedRows(Table table) => table switch
+    {
+        Table.Due => 10_000,
+        Table.Hints => 50_000,
+        _ => 0,
+    };
 
     private static bool HasValues(Table table) => table is Table.Records or Table.Hints;
 }
