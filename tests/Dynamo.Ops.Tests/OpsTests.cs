@@ -1,9 +1,10 @@
 using System.Runtime.CompilerServices;
+using Dynamo.Hosting;
 using k8s;
 using k8s.Models;
 using YamlDotNet.Serialization;
 
-namespace Dynamo.Hosting.Tests;
+namespace Dynamo.Ops.Tests;
 
 /// <summary>The files in ops/: Kubernetes' own types read them, and the nodes' configurations in them are valid.</summary>
 public sealed class OpsTests
