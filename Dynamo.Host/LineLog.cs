@@ -4,7 +4,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Dynamo.Host;
 
-/// <summary>Logs one line per event: time, level, and Akka.NET's source and text. An error's stack trace follows, indented.</summary>
+/// <summary>
+/// Logs one line per event: time, level, and Akka.NET's source and text. An error's stack trace follows, indented.
+/// </summary>
 internal sealed class LineLog(Action<string> writeLine) : ILoggerProvider, ILogger
 {
     public void AddTo(ILoggingBuilder logging)

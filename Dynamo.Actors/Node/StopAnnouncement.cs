@@ -22,7 +22,8 @@ internal sealed class StopAnnouncement(ActorSystem system, IActorRef gossiper)
     {
         var deadline = system.Scheduler.MonotonicClock + Timeout;
         if (!StopNotices.IsGiven(StopNotices.Give(view.State, view.Self), view.Self)) return;
-        if (await TryAskAsync<ChangeState>(gossiper, new ChangeState(state => StopNotices.Give(state, view.Self))) is null) return;
+        var notice = new ChangeState(state => StopNotices.Give(state, view.Self));
+        if (await TryAskAsync<ChangeState>(gossiper, notice) is null) return;
         Member[] unaware = [.. StopNotices.Recipients(view)];
         Array.ForEach(unaware, GossipWith);
         await system.Pause(FirstPause);

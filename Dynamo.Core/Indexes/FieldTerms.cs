@@ -60,7 +60,8 @@ internal sealed record FieldTerms(FieldTerm[] Terms, string Sort = "", string? F
         {
             while (reader.Read())
             {
-                if (reader is { CurrentDepth: MaxDepth, TokenType: JsonTokenType.StartObject or JsonTokenType.StartArray }) return true;
+                var opensLevel = reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray;
+                if (opensLevel && reader.CurrentDepth == MaxDepth) return true;
             }
             return false;
         }

@@ -63,7 +63,8 @@ internal static class HttpApp
         builder.Services
             .AddSingleton<ILoggerFactory>(loggers)
             .AddSingleton<IHostLifetime, NoLifetime>()
-            .AddSingleton(new ConnectionLimit(settings.Http.MaxConnections, TimeProvider.System, loggers.CreateLogger<ConnectionLimit>()))
+            .AddSingleton(new ConnectionLimit(
+                settings.Http.MaxConnections, TimeProvider.System, loggers.CreateLogger<ConnectionLimit>()))
             .Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory, ReservingTransport>())
             .Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = MemoryGuard.SocketBufferBytes)
             .AddRouting()

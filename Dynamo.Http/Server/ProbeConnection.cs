@@ -35,7 +35,10 @@ internal sealed class ProbeConnection(ConnectionContext connection, string limit
             http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         else http.Response.Headers.Connection = "close";
         if (Interlocked.Increment(ref _requests) > 1 || !IsProbe(http.Request.Path))
-            throw new ProblemException(Problem.Of(503, $"the connection is refused: {limit}") with { MayHaveTakenEffect = false });
+        {
+            var refusal = Problem.Of(503, $"the connection is refused: {limit}");
+            throw new ProblemException(refusal with { MayHaveTakenEffect = false });
+        }
         _hasProbed = true;
     }
 }
