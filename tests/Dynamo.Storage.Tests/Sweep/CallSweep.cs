@@ -40,6 +40,8 @@ internal static partial class CallSweep
         folder.Open().Dispose();
         using (var rows = new RocksDbBackend(folder.Data, new(512 << 20), OpenMode.Writable))
         {
+            // A compaction that the open has started would otherwise race with the next one for the fault.
+            rows.Compact(spareBytes: 0);
             var batch = new RowBatch();
             batch.Values.Byte(7);
             batch.Put(Table.Meta, [255]);
