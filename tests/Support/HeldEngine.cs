@@ -57,6 +57,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public bool IsCopy => inner.IsCopy;
 
+    public Task AnnouncedSteps => inner.AnnouncedSteps;
+
     public bool IsVolatile => inner.IsVolatile;
 
     public string? Warning => inner.Warning;
