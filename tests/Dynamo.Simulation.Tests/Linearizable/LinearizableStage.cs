@@ -88,7 +88,8 @@ internal sealed class LinearizableStage
         var first = PrimariesOf(name)[0];
         var proposal = new TaskCompletionSource();
         Cluster.World.Arrived += OnArrived;
-        var put = Client.TryOverwriteAsync(KeyOf(name), Bytes(value));
+        // Within a longer timeout, another primary would finish the round.
+        var put = Client.TryOverwriteAsync(KeyOf(name), Bytes(value), new(Timeout: TimeSpan.FromMilliseconds(500)));
         Cluster.Finish(proposal.Task);
         Cluster.World.Arrived -= OnArrived;
         Cluster.Kill(first, losesTail: false);
