@@ -6,6 +6,7 @@ using static Dynamo.Tests.Support.Given;
 namespace Dynamo.Backup.Tests;
 
 /// <summary>A backup holds every acknowledged write, or fails. N = 3, W = 2.</summary>
+[Trait("Level", "Gate")]
 public sealed class CompletenessTests
 {
     private static readonly StorageKey Key = StorageKey.Of("cart");

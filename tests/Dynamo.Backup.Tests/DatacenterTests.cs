@@ -10,6 +10,7 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Backup.Tests;
 
+[Trait("Level", "Gate")]
 public sealed class DatacenterTests
 {
     [Fact]

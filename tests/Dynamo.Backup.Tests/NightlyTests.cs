@@ -9,6 +9,7 @@ using static Dynamo.Tests.Support.Given;
 namespace Dynamo.Backup.Tests;
 
 /// <summary>What a job that runs every night meets, on a cluster.</summary>
+[Trait("Level", "Gate")]
 public sealed class NightlyTests
 {
     [Theory]

@@ -18,6 +18,7 @@ using static Dynamo.Tests.Support.Given;
 namespace Dynamo.Backup.Tests;
 
 /// <summary>The backup that is made from the folder of a stopped node.</summary>
+[Trait("Level", "Gate")]
 public sealed class SalvageTests : IDisposable
 {
     private static readonly BucketOptions LastWriteWins = Bucket(1, 1, 1) with { Conflicts = ConflictMode.LastWriteWins };

@@ -10,6 +10,7 @@ using static Dynamo.Tests.Support.Given;
 namespace Dynamo.Backup.Tests;
 
 /// <summary>Restores of one bucket into a live cluster.</summary>
+[Trait("Level", "Gate")]
 public sealed class UndeleteTests
 {
     private static readonly RestoreOptions Shop = new() { Bucket = "shop" };

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Dynamo.Hosting.Tests;
 
 /// <summary>A node in an application whose logger throws or blocks.</summary>
+[Trait("Level", "Gate")]
 public sealed class FaultyLoggerTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);

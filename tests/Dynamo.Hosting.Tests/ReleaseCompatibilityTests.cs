@@ -14,6 +14,7 @@ using Microsoft.Extensions.Hosting;
 namespace Dynamo.Hosting.Tests;
 
 /// <summary>Backups, settings and client code of earlier releases, against a node of this version.</summary>
+[Trait("Level", "Gate")]
 public sealed class ReleaseCompatibilityTests : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);

@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace Dynamo.Http.Tests;
 
 /// <summary>What an index's status says about a field that no record has.</summary>
+[Trait("Level", "Gate")]
 public sealed class IndexNoteTests(HttpNode node) : IClassFixture<HttpNode>
 {
     // Far more than the check reads, so that the index's entries must decide.

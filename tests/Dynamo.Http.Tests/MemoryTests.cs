@@ -8,6 +8,7 @@ using Dynamo.Remoting;
 namespace Dynamo.Http.Tests;
 
 /// <summary>A node whose budget for requests in flight is 16 MiB, among slow clients.</summary>
+[Trait("Level", "Gate")]
 public sealed class MemoryTests : IAsyncLifetime, IDisposable
 {
     private const int ValueBytes = 1_000_000;

@@ -10,6 +10,7 @@ using Dynamo.Persistence.Sequencing;
 namespace Dynamo.Persistence.Tests;
 
 /// <summary>Repairs, unreadable events and a changed feed, through the plugins and on real nodes.</summary>
+[Trait("Level", "Gate")]
 public sealed class AdminTests(SharedCluster cluster) : PluginTest(cluster, "sequencer = on"), IAsyncLifetime
 {
     private Backend Backend => Backends.Of(Sys).Named(DynamoPersistence.JournalId);

@@ -6,6 +6,7 @@ using Dynamo.Tests.Checker;
 namespace Dynamo.Persistence.Tests;
 
 /// <summary>Writers, readers and deletions of one log on <see cref="FlakyRecords"/>, judged by the checker.</summary>
+[Trait("Level", "Gate")]
 public sealed class JournalModelTests
 {
     [Fact]

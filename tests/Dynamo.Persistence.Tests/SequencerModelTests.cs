@@ -8,6 +8,7 @@ using Dynamo.Tests.Checker;
 namespace Dynamo.Persistence.Tests;
 
 /// <summary>Writers, dying sequencers and queries on <see cref="FlakyRecords"/>, judged by the checker.</summary>
+[Trait("Level", "Gate")]
 public sealed class SequencerModelTests
 {
     [Fact]

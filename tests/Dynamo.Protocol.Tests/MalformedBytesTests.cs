@@ -4,6 +4,7 @@ using Dynamo.Tests.Support;
 namespace Dynamo.Protocol.Tests;
 
 /// <summary>A stranger's bytes: any bytes decode to a valid message or throw a SerializationException, and nothing else.</summary>
+[Trait("Level", "Gate")]
 public sealed class MalformedBytesTests(SerializerFixture fixture) : SerializerTest(fixture)
 {
     private const int Rounds = 400;

@@ -5,6 +5,7 @@ using Google.Protobuf;
 
 namespace Dynamo.Remoting.Tests;
 
+[Trait("Level", "Gate")]
 public class HostilePeerTests : TransportTest
 {
     private const int Limit = 40_000;

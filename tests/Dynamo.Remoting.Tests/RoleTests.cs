@@ -11,6 +11,7 @@ using Google.Protobuf;
 namespace Dynamo.Remoting.Tests;
 
 /// <summary>What a certificate is good for: whose are accepted, and what their holders may send.</summary>
+[Trait("Level", "Gate")]
 public sealed class RoleTests(TestAuthority authority) : TransportTest, IClassFixture<TestAuthority>
 {
     [Fact]

@@ -12,7 +12,6 @@ using Dynamo.Tests.Checker;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>Changes of a bucket that seeds rarely reach, judged by the checker with and without a mutation.</summary>
-[Trait("Level", "Quick")]
 public sealed class BucketRuleTests
 {
     private const int Keys = 16;

@@ -6,7 +6,6 @@ using Dynamo.Simulation.Tests.World;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>An expired value becomes a tombstone, and is then reaped.</summary>
-[Trait("Level", "Quick")]
 public sealed class ExpiryTests
 {
     private static readonly RecordKey Brief = new(StorageKey.Of("brief"));

@@ -10,7 +10,6 @@ using Dynamo.Simulation.Tests.World;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>Two nodes apply one resent update. The later twin must undo neither a delete nor an expiry.</summary>
-[Trait("Level", "Quick")]
 public sealed class LateTwinTests
 {
     private const ulong Resent = 11;

@@ -122,7 +122,6 @@ public sealed class MutationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Level", "Quick")]
     public void Each_promise_of_the_manual_names_a_rule_and_one_of_its_mutations()
     {
         var tested = Mutations.Select(row => $"| `{row[0]}` | `{((string)row[1]).Split('+')[1]}` |")

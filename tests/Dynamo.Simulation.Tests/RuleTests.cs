@@ -10,7 +10,6 @@ namespace Dynamo.Simulation.Tests;
 /// <summary>
 /// Rules that only a rare course of events depends on, step by step: with the rule nothing is lost or missed, and with the rule broken on purpose something is.
 /// </summary>
-[Trait("Level", "Quick")]
 public sealed class RuleTests
 {
     private const int Keys = 20;

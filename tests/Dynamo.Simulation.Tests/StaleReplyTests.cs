@@ -6,7 +6,6 @@ using Dynamo.Simulation.Tests.World;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>A replica's disk stalls while the coordinator restarts, so its replies reach the next process.</summary>
-[Trait("Level", "Quick")]
 [Trait("Kind", "Seeded")]
 public sealed class StaleReplyTests
 {

@@ -12,7 +12,6 @@ namespace Dynamo.Simulation.Tests;
 /// The world controls everything that Akka.NET does by itself: its threads, its clocks, its random source. Where the world uses non-public members, a new
 /// version of Akka.NET or .NET may move them: then one of these tests fails, rather than a run that differs from its seed.
 /// </summary>
-[Trait("Level", "Quick")]
 public sealed class WorldTests
 {
     [Fact]

@@ -13,6 +13,7 @@ using Dynamo.Tests.Support;
 namespace Dynamo.Storage.Tests;
 
 /// <summary>Large records in RocksDB's blob files.</summary>
+[Trait("Level", "Gate")]
 public sealed class BlobFileTests : IDisposable
 {
     private const int Keys = 100;

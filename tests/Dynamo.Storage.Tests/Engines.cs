@@ -7,12 +7,14 @@ public sealed class MemoryEngineTests() : EngineContract(new MemoryEngine(TheSto
 
 public sealed class RocksDbEngineTests() : DurableEngineContract(new StoreFolder("rocksdb"));
 
+[Trait("Level", "Gate")]
 public sealed class SqliteEngineTests() : DurableEngineContract(new StoreFolder("sqlite"));
 
 public sealed class RocksDbOpenTests() : OpenTests("rocksdb");
 
 public sealed class SqliteOpenTests() : OpenTests("sqlite");
 
+[Trait("Level", "Gate")]
 public sealed class RocksDbLostTransactionsTests() : LostTransactionsTests("rocksdb");
 
 public sealed class SqliteLostTransactionsTests() : LostTransactionsTests("sqlite");

@@ -13,6 +13,7 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Actors.Tests.Gossip;
 
+[Trait("Level", "Gate")]
 public sealed class RemovedNodeTests : Akka.TestKit.Xunit2.TestKit
 {
     [Fact]

@@ -3,6 +3,7 @@ using Dynamo.Testing;
 
 namespace Dynamo.Actors.Tests.MultiNode;
 
+[Trait("Level", "Gate")]
 public sealed class ClientFailoverTests : MultiNodeTest
 {
     [Fact]

@@ -5,6 +5,7 @@ using Dynamo.Testing;
 namespace Dynamo.Actors.Tests.MultiNode;
 
 /// <summary>Conditional puts over whole nodes.</summary>
+[Trait("Level", "Gate")]
 public sealed class ConditionalPutTests : MultiNodeTest
 {
     [Fact]

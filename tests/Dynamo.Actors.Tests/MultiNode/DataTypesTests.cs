@@ -9,6 +9,7 @@ using Dynamo.Testing;
 namespace Dynamo.Actors.Tests.MultiNode;
 
 /// <summary>Data types over whole nodes.</summary>
+[Trait("Level", "Gate")]
 public sealed class DataTypesTests : MultiNodeTest
 {
     // The next update may have another coordinator, and it counts what that one holds.

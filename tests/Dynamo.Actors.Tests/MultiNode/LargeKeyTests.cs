@@ -13,6 +13,7 @@ namespace Dynamo.Actors.Tests.MultiNode;
 /// A key whose siblings together outgrow one message (16 MiB): five nodes that were apart have each taken four blind puts of 1 MB. No node holds
 /// more than it may; only together they do.
 /// </summary>
+[Trait("Level", "Gate")]
 public sealed class LargeKeyTests : Akka.TestKit.Xunit2.TestKit
 {
     private const int PutsPerNode = 4;

@@ -10,6 +10,7 @@ using Dynamo.Tests.Support;
 namespace Dynamo.Actors.Tests.MultiNode;
 
 /// <summary>Listings over whole nodes.</summary>
+[Trait("Level", "Gate")]
 public sealed class ListingTests : MultiNodeTest
 {
     [Fact]

@@ -8,6 +8,7 @@ using Dynamo.Testing;
 
 namespace Dynamo.Actors.Tests.MultiNode;
 
+[Trait("Level", "Gate")]
 public sealed class TestClusterTests : MultiNodeTest
 {
     private static readonly TestClusterOptions Stock = new() { Hocon = File.ReadAllText("stock-akka.conf") };

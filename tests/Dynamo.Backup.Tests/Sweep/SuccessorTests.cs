@@ -7,6 +7,7 @@ using Dynamo.Core.Buckets;
 namespace Dynamo.Backup.Tests.Sweep;
 
 /// <summary>Runs every short sequence of writes (w), backups (b), losses of the cluster (l) and restores (r).</summary>
+[Trait("Level", "Gate")]
 public sealed class SuccessorTests
 {
     private const int Steps = 7;

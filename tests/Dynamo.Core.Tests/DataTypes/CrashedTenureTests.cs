@@ -10,6 +10,7 @@ using Stored = Dynamo.Core.Versioning.Record;
 namespace Dynamo.Core.Tests.DataTypes;
 
 /// <summary>A store takes a new id at each crash. Its ids share one window of remembered updates.</summary>
+[Trait("Level", "Gate")]
 public sealed class CrashedTenureTests
 {
     private const int Window = UpdateLog.MaxFirst;

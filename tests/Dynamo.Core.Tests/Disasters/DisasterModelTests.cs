@@ -9,6 +9,7 @@ using Dynamo.Core.Tombstones;
 namespace Dynamo.Core.Tests.Disasters;
 
 /// <summary>The real rules of the roll calls on three nodes, when more than one store is replaced.</summary>
+[Trait("Level", "Gate")]
 public sealed class DisasterModelTests
 {
     private const long Founding = 1000;

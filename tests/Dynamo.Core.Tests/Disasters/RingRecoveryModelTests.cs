@@ -7,6 +7,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Tests.Disasters;
 
 /// <summary>The real rules of a ring's recovery, in every interleaving of gossip and rounds on three nodes.</summary>
+[Trait("Level", "Gate")]
 public sealed class RingRecoveryModelTests
 {
     private const long NowMs = ModelNode.NowMs;

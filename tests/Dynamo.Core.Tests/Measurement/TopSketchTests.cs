@@ -3,6 +3,7 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Tests.Measurement;
 
+[Trait("Level", "Gate")]
 public sealed class TopSketchTests
 {
     private static readonly StorageKey Hot = StorageKey.Of("hot"), Large = StorageKey.Of("large");

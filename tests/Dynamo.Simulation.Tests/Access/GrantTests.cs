@@ -11,7 +11,6 @@ using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Access;
 
-[Trait("Level", "Quick")]
 public sealed class GrantTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);

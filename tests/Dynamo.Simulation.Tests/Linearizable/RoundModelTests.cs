@@ -3,7 +3,6 @@ using Dynamo.Tests.Checker;
 namespace Dynamo.Simulation.Tests.Linearizable;
 
 /// <summary>The protocol of a linearizable key: the courses of rounds.txt, and random ones.</summary>
-[Trait("Level", "Quick")]
 public sealed class RoundModelTests
 {
     private const int RequestsPerRun = 6;
