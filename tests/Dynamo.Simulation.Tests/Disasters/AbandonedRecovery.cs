@@ -4,6 +4,7 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Tombstones;
+using Dynamo.Simulation.Tests.Known;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -103,7 +104,7 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
     {
         _detachedVolumes[node] = node.Disk.Copy(isMarked: false);
         _stopgapDisks[node]();
-        node.HadYoungRecovery |= _isYoung;
+        if (_isYoung) cluster.Hazards.Add(Hazard.YoungRecovery);
         cluster.World.Note($"disk of {node.Id}: from the stopgap");
     });
 

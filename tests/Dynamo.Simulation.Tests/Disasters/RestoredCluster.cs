@@ -61,12 +61,17 @@ internal sealed class RestoredCluster
     public Task<RestoreReport> StartRestore(bool merges) =>
         new ClusterRestore(Operator.Admin, Contact, _target, Timeout, merges, null, default) { Random = new(1) }.RunAsync(_backup);
 
+    public void StartOnVolume(SimNode node)
+    {
+        Site.Cluster.Kill(node, losesTail: false);
+        _volumes[node]();
+        Site.Cluster.Start(node);
+    }
+
     public void PutVolumeBack(SimNode node)
     {
         var (cluster, ring) = (Site.Cluster, Site.Cluster.State.Ring);
-        cluster.Kill(node, losesTail: false);
-        _volumes[node]();
-        cluster.Start(node);
+        StartOnVolume(node);
         Site.Wait(12);
         Site.Ledger.Demand(
             Rule.RecoveryHolds, cluster.Members.All(member => member.State.Ring.To.HasOwnersOf(ring.To)),

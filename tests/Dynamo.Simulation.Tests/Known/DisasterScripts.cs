@@ -24,29 +24,6 @@ internal static class DisasterScripts
         site.Cluster.World.Network.Heal();
     });
 
-    /// <summary>A restore is given up at once. The cluster reaps all keys, and then meets a disk of it.</summary>
-    public static SimulationRun StrayFromYoungRecovery()
-    {
-        var world = new SimWorld(1);
-        using var cluster = new SimCluster(world, DisasterSite.OptionsOf(nodes: 3, hasSingle: false));
-        var site = DisasterSite.Open(cluster);
-        site.Work(2);
-        AwaitReaping();
-        var abandoned = new AbandonedRecovery(cluster);
-        abandoned.Run(restores: true, isYoung: true);
-        site.DeleteAll();
-        AwaitReaping();
-        abandoned.Stray(abandoned.Members[2]);
-        site.Wait(8);
-        abandoned.PutVolumesBack();
-        site.Settle();
-        site.Ledger.JudgeStatus(site.Look(), new DisasterOperator(site).Status);
-        return Simulation.Summary(world, new History(cluster.Shape.Buckets, () => 0), site.Ledger.Violations);
-
-        void AwaitReaping() => Assert.True(
-            world.RunUntil(() => cluster.Members.All(node => node.Engine!.Tombstones == 0), DisasterSite.Limit));
-    }
-
     // The nodes start on old disks, cut off from the others.
     private static SimulationRun RollBack(int nodes, bool hasFastPath, Action<DisasterSite> act)
     {

@@ -84,6 +84,9 @@ public sealed class SimCluster : IDisposable
 
     public Shape Shape => _options.Shape;
 
+    /// <summary>The circumstances of known faults that the run has brought about.</summary>
+    public HashSet<Known.Hazard> Hazards { get; } = [];
+
     public bool IsVolatile => _options.IsVolatile;
 
     public IReadOnlyList<SimNode> Nodes => _nodes;
@@ -357,9 +360,6 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
 
     /// <summary>It left the cluster or was removed, and does not run again.</summary>
     public bool IsGone { get; set; }
-
-    /// <summary>The node has run on a disk of a recovery that was given up before it could make a store old.</summary>
-    public bool HadYoungRecovery { get; set; }
 
     /// <summary>The reason it gave when it ended.</summary>
     public string LastWords { get; set; } = "";
