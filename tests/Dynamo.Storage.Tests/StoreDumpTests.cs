@@ -44,7 +44,7 @@ public sealed class StoreDumpTests : IDisposable
         Assert.NotEmpty(items);
         var committed = records.Select(stored => new BackupItem(stored.Key, stored.Record.Versions.Committed()));
         Assert.Equal(Sorted(committed.Where(item => !item.Set.IsEmpty)), Sorted(items));
-        Assert.Equal((items.Count, hints.Length, 0), (header.Records, summary.Hints, summary.Damaged));
+        Assert.Equal((records.Count(), hints.Length, 0), (header.Records, summary.Hints, summary.Damaged));
         Assert.Equal(store.GetMeta("cluster"), header.State.ToArray());
     }
 
