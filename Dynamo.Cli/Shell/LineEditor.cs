@@ -116,7 +116,7 @@ internal sealed class LineEditor(string prompt, List<string> history, Func<strin
         var word = before[ShellWords.StartOfLast(before)..];
         string[] candidates = [.. completions(before).Where(c => c.StartsWith(word, StringComparison.Ordinal)).Distinct().Order(StringComparer.Ordinal)];
         if (candidates.Length == 0) return;
-        var shared = candidates.Aggregate((a, b) => a[..a.Zip(b).TakeWhile(p => p.First == p.Second).Count()]);
+        var shared = candidates.Aggregate(SharedPrefix);
         if (candidates.Length == 1) shared += " ";
         if (shared.Length > word.Length)
         {
@@ -128,6 +128,14 @@ internal sealed class LineEditor(string prompt, List<string> history, Func<strin
             Console.Out.WriteLine();
             Console.Out.WriteLine(string.Join("  ", candidates));
         }
+    }
+
+    /// <summary>The longest common start of two texts, which does not end inside a surrogate pair.</summary>
+    internal static string SharedPrefix(string first, string second)
+    {
+        var length = first.AsSpan().CommonPrefixLength(second);
+        if (length > 0 && char.IsHighSurrogate(first[length - 1])) length--;
+        return first[..length];
     }
 
     private void Set(string text)

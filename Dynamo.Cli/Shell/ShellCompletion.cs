@@ -22,7 +22,8 @@ internal sealed class ShellCompletion(RootCommand root, Func<IReadOnlyList<strin
         var prefix = text.AsSpan(start).StartsWith(Assignment) ? Assignment : "";
         var isOption = prefix == "" && text.AsSpan(start).StartsWith('-');
         if (!isOption && EndsWithBucket(text[..start] + prefix + Placeholder))
-            return Buckets().Select(name => prefix + ShellWords.Escape(name));
+            // A backslash at the end would escape the space that follows a completed word.
+            return Buckets().Where(name => !name.EndsWith('\\')).Select(name => prefix + ShellWords.Escape(name));
         return root.Parse(text).GetCompletions(text.Length).Select(completion => completion.Label);
     }
 

@@ -42,6 +42,17 @@ public sealed class ShellCompletionTests
         Assert.Empty(Complete("use ", () => ["a\e[2J"]));
 
     [Fact]
+    public void A_name_that_would_escape_the_next_space_is_not_offered() =>
+        Assert.Empty(Complete("use ", () => [@"end\"]));
+
+    [Theory]
+    [InlineData("carts", "cards", "car")]
+    [InlineData("x😀", "x😁", "x")]
+    [InlineData("😀a", "😀b", "😀")]
+    public void Several_names_are_completed_up_to_a_whole_character(string first, string second, string shared) =>
+        Assert.Equal(shared, LineEditor.SharedPrefix(first, second));
+
+    [Fact]
     public void Without_a_cluster_no_bucket_is_offered() =>
         Assert.Empty(Complete("use ", () => throw new FailedException("the cluster is not running")));
 
