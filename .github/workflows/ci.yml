@@ -44,3 +44,5 @@ jobs:
         with:
           global-json-file: global.json
       - run: dotnet test tests/quick.slnf -c Release
+      # The libraries' slower tests, among them those of SQLite and of damaged files.
+      - run: dotnet test tests/quick.slnf -c Release --no-build --filter "Level=Gate&Level!=Soak&FullyQualifiedName!~.Cluster."
