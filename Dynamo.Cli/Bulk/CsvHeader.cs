@@ -9,23 +9,23 @@ namespace Dynamo.Cli.Bulk;
 /// <param name="IsPadded">A space follows each delimiter, so spaces around cells are layout and not data.</param>
 internal sealed partial record CsvHeader(long Line, string Delimiter, string[] Names, bool IsPadded)
 {
-    public const int SearchBytes = 256 << 10;
-    private const int SearchRows = 20;
     private const string NoHeaderAdvice = "if the file has no header, name its columns with --columns";
 
     /// <summary>The names come from --columns, and not from the file.</summary>
     private bool IsGiven { get; init; }
 
-    /// <summary>With --columns, the line of the first record if that looks like a title.</summary>
-    private long? TitleLine { get; init; }
+    /// <summary>With --columns, the line of the first record.</summary>
+    private long? FirstLine { get; init; }
 
-    /// <param name="head">The start of the file.</param>
+    /// <summary>With --columns, the first record looks like a title.</summary>
+    private bool HasTitle { get; init; }
+
     /// <exception cref="InvalidDataException">There is no usable header.</exception>
-    public static CsvHeader Find(string head, FileLayout layout)
+    public static CsvHeader Find(CsvSample sample, FileLayout layout)
     {
-        string[] delimiters = layout.Delimiter is { } given ? [given] : [",", ";", "\t", "|"];
-        if (layout.Columns is not []) return OfColumns(head, layout, delimiters);
-        var rows = delimiters.SelectMany(delimiter => Candidates(head, delimiter, layout.HeaderLine))
+        if (layout.Columns is not []) return OfColumns(sample, layout);
+        var delimiters = layout.Delimiter is { } given ? [given] : CsvSample.Delimiters;
+        var rows = delimiters.SelectMany(delimiter => Candidates(sample.Text, delimiter, layout.HeaderLine))
             .OrderBy(row => row.Line).ThenByDescending(row => row.Names.Length).ToArray();
         if (rows.Length == 0) throw new InvalidDataException("there is no header row");
         var needed = layout.NeededColumns;
@@ -49,7 +49,7 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
     /// <summary>A warning if the header may be a record, or the first record a title; otherwise null.</summary>
     public string? Warning(FileLayout layout)
     {
-        if (TitleLine is { } title) return $"line {title} looks like a title, but --columns makes it a record";
+        if (HasTitle) return $"line {FirstLine} looks like a title, but --columns makes it a record";
         if (IsGiven || layout.HeaderLine is not null) return null;
         // Numbers and dates are usual names of other columns than the key, as in country,2029,2030.
         var keyNames = layout.Key.Select(key => Names[IndexOf(key)]);
@@ -96,19 +96,21 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
             var source = IsGiven ? "--columns" : "the header";
             return $"expected {Names.Length} cells as in {source} (got {row.Cells.Length})";
         }
+        // A list of words may well contain the name of its only column.
+        if (IsGiven && Names.Length == 1 && row.Line != FirstLine) return null;
         var comparison = IsGiven ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
         if (!Names.Zip(row.Cells).All(column => column.First.Equals(Trim(column.Second), comparison))) return null;
         return IsGiven ? "this is a header, so omit --columns" : "this repeats the header";
     }
 
-    private static CsvHeader OfColumns(string head, FileLayout layout, string[] delimiters)
+    private static CsvHeader OfColumns(CsvSample sample, FileLayout layout)
     {
         // Excel may name the delimiter in a line of its own.
-        var named = DelimiterLine.Match(head).Groups["delimiter"];
+        var named = DelimiterLine.Match(sample.Text).Groups["delimiter"];
         var count = layout.Columns.Length;
-        var delimiter = layout.Delimiter ?? (named.Success ? named.Value : DelimiterOf(head, delimiters, count));
+        var delimiter = layout.Delimiter ?? (named.Success ? named.Value : sample.DelimiterFor(count));
         var line = named.Success ? 1 : 0;
-        var rows = FirstRows(head, delimiter).Where(row => row.Line > line).ToArray();
+        var rows = Array.FindAll(sample.Rows(delimiter), row => row.Line > line);
         var first = Array.Find(rows, row => row.Fills(count));
         if (first is null && rows is [var misfit, ..])
         {
@@ -119,34 +121,14 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
         var header = new CsvHeader(line, delimiter, layout.Columns, isPadded)
         {
             IsGiven = true,
+            FirstLine = rows.FirstOrDefault()?.Line,
             // A spreadsheet fills the row of a title with empty cells.
-            TitleLine = rows is [var top, var next, ..] && top.Fills(count) && top.Fills(1) && !next.Fills(1)
-                ? top.Line : null,
+            HasTitle = count > 1 && rows is [var top, var next, ..]
+                && top.Fills(count) && top.Fills(1) && !next.Fills(1),
         };
         if (header.WhyUnusable(layout.NeededColumns, layout.IsExport) is not { } cause) return header;
         throw new InvalidDataException($"{cause}; --columns has: {Fields.List(header.Names)}");
     }
-
-    // The delimiter that splits the most rows into that many cells, or else the one that splits the most rows at all.
-    private static string DelimiterOf(string head, string[] delimiters, int columns)
-    {
-        var ranked = (
-            from delimiter in delimiters
-            let split = FirstRows(head, delimiter).Where(row => row.Cells.Length > 1).ToArray()
-            let fits = split.Count(row => row.Fills(columns))
-            orderby fits descending, split.Length descending
-            select (Delimiter: delimiter, Fits: fits)).ToArray();
-        if (ranked is [{ Fits: > 0 } best, var next, ..] && best.Fits == next.Fits)
-        {
-            throw new InvalidDataException(
-                $"both '{best.Delimiter}' and '{next.Delimiter}' give {columns} columns: choose with --delimiter");
-        }
-        return ranked[0].Delimiter;
-    }
-
-    private static IEnumerable<CsvRow> FirstRows(string head, string delimiter) =>
-        CsvRow.Read(new StringReader(head), delimiter, trims: true)
-            .Where(row => !row.IsEmpty).Take(SearchRows).Where(row => !row.HasBadQuote);
 
     private static bool HasPadding(CsvRow row, string delimiter) =>
         row.Cells.Length > 1 && row.Text.Split(delimiter).Skip(1).All(cell => cell.StartsWith(' '));
@@ -172,7 +154,7 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
 
     private static IEnumerable<CsvHeader> Candidates(string head, string delimiter, int? line) =>
         from row in CsvRow.Read(new StringReader(head), delimiter, trims: true)
-            .Where(row => !row.IsEmpty && (line is null || row.Line == line)).Take(SearchRows)
+            .Where(row => !row.IsEmpty && (line is null || row.Line == line)).Take(CsvSample.MaxRows)
         where !row.HasBadQuote
         let names = row.Cells.Select(Trim).Reverse().SkipWhile(string.IsNullOrEmpty).Reverse()
             .Select((name, i) => name.Length > 0 ? name : Unnamed(i))

@@ -149,8 +149,8 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
 
     private IEnumerable<Row> ReadCsv()
     {
-        var head = input.Head(CsvHeader.SearchBytes);
-        var header = CsvHeader.Find(head, layout);
+        var sample = new CsvSample(input.Head(CsvSample.MaxBytes), IsCut: input.HasAtLeast(CsvSample.MaxBytes));
+        var header = CsvHeader.Find(sample, layout);
         if (header.Names.Any(name => name.Contains(TextInput.Undecodable)))
             throw new InvalidDataException($"the header is {WrongEncoding()}");
         if (header.Warning(layout) is { } warning) warn(warning);

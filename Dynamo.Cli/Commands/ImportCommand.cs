@@ -40,7 +40,7 @@ internal sealed class ImportCommand
     private readonly Option<string?> _bucket = Text("--bucket", "The bucket. Default: the exported one, or 'default'.");
 
     private readonly Option<string?> _delimiter =
-        Text("--delimiter", "The CSV delimiter. Comma, semicolon, tab and vertical bar are detected.");
+        Text("--delimiter", "The CSV delimiter, or 'tab'. Comma, semicolon, tab and vertical bar are detected.");
 
     private readonly Option<int?> _headerLine =
         CommandLine.Number("--header-line", "The line of the CSV header. Default: detected.");
@@ -124,7 +124,7 @@ internal sealed class ImportCommand
         Sort = _sort.Of(parsed),
         Value = parsed.GetValue(_value),
         Array = parsed.GetValue(_array),
-        Delimiter = parsed.GetValue(_delimiter),
+        Delimiter = parsed.GetValue(_delimiter) switch { "tab" or @"\t" => "\t", var other => other },
         HeaderLine = parsed.GetValue(_headerLine),
         Columns = parsed.GetValue(_columns)?.Split(',', StringSplitOptions.TrimEntries) ?? [],
     };
@@ -139,8 +139,8 @@ internal sealed class ImportCommand
         if (Layout(parsed).WhyNotColumns() is { } reason) return reason;
         if (parsed.GetValue(_value) is not null && Layout(parsed).IsExport) return "--value requires --key";
         if (Layout(parsed) is { Sort: not [], IsExport: true }) return "--sort requires --key";
-        if (parsed.GetValue(_delimiter) is not (null or [not ('"' or '\r' or '\n')]))
-            return "--delimiter must be one character, and not a quote or line end";
+        if (Layout(parsed).Delimiter is not (null or [not ('"' or '\r' or '\n')]))
+            return "--delimiter must be tab or one character, and not a quote or line end";
         if (parsed.GetValue(_maxErrors) is < 1 and var max) return $"--max-errors must be at least 1 (got {max})";
         return parsed.GetValue(_bucket) is { } bucket ? StorageKey.WhyNotBucket(bucket) : null;
     }

@@ -60,6 +60,9 @@ internal sealed class TextInput : IDisposable
     /// <summary>Decodes the first bytes without consuming them. Call it before using <see cref="Reader"/>.</summary>
     public string Head(int bytes) => Encoding.GetString(_plain.Peek(bytes)).TrimStart('\uFEFF');
 
+    /// <summary>Whether the text has that many bytes. Call it before using <see cref="Reader"/>.</summary>
+    public bool HasAtLeast(int bytes) => _plain.Peek(bytes).Length >= bytes;
+
     /// <summary>Restarts the count towards the record size limit, which bounds the memory of a parser.</summary>
     public void BeginRecord() => _recordStart = _plain.Position;
 

@@ -20,20 +20,40 @@ public sealed partial class ImportFileTests
     [Theory]
     [InlineData("", "id")]
     [InlineData("[a]\nb", "id", """[a]={"id":"[a]"}""", """b={"id":"b"}""")]
-    [InlineData("1\n2;b", "id", """1={"id":"1"}""", "2: expected 1 cells as in --columns (got 2)")]
+    [InlineData("1\n2,b", "id", """1={"id":"1"}""", "2: expected 1 cells as in --columns (got 2)")]
+    [InlineData("a;\nb;", "id", """a;={"id":"a;"}""", """b;={"id":"b;"}""")]
+    [InlineData("a\nb|1", "id", """a={"id":"a"}""", """b|1={"id":"b|1"}""")]
+    [InlineData("id\na\nid", "id", "1: this is a header, so omit --columns", """a={"id":"a"}""", """id={"id":"id"}""")]
     [InlineData("ID,V\n1,a", "id,v", "1: this is a header, so omit --columns", """1={"id":"1","v":"a"}""")]
     public void Each_row_is_checked_against_the_named_columns(string text, string columns, params string[] rows) =>
         Assert.Equal(rows, Read(text, ById with { Columns = columns.Split(',') }));
 
     [Theory]
     [InlineData("1;a;b\n2;c;d", "id,v", "line 1 do not match --columns: expected 2 (got 3)")]
-    [InlineData("1;a\n2;b", "id", "line 1 do not match --columns: expected 1 (got 2)")]
+    [InlineData("1,a\n2,b", "id", "line 1 do not match --columns: expected 1 (got 2)")]
+    [InlineData("1;a\n2;b", "id", "';' gives 2 columns, but --columns has 1: name them all")]
+    [InlineData("1\tLee, Ann\t30\n2\tDoe, Bob\t41", "id,v", "tab gives 3 columns, but --columns has 2: name them all")]
+    [InlineData("1\tLee, Ann\n2\tDoe, Bob", "id,v", "both ',' and tab give 2 columns: choose with --delimiter")]
     [InlineData("1;2,5\n2;3,5", "id,v", "both ',' and ';' give 2 columns: choose with --delimiter")]
     [InlineData("1,a", "no,v", "there is no column 'id'; --columns has: no, v")]
     public void Named_columns_that_do_not_fit_the_file_are_refused(string text, string columns, string error)
     {
         var layout = ById with { Columns = columns.Split(',') };
-        Assert.EndsWith(error, Assert.Throws<InvalidDataException>(() => Read(text, layout)).Message);
+        Assert.Contains(error, Assert.Throws<InvalidDataException>(() => Read(text, layout)).Message);
+    }
+
+    [Theory]
+    [InlineData(",", "x")]
+    [InlineData("\t", "x,y\n")]
+    public void A_first_record_beyond_the_sample_needs_only_its_delimiter(string delimiter, string filling)
+    {
+        var large = string.Concat(Enumerable.Repeat(filling, CsvSample.MaxBytes));
+        var text = $"\"{large}\"{delimiter}1\nsmall{delimiter}2";
+        var layout = ById with { Columns = ["v", "id"] };
+
+        Assert.EndsWith("with --delimiter", Assert.Throws<InvalidDataException>(() => Read(text, layout)).Message);
+        var rows = Rows(text, layout with { Delimiter = delimiter }, Assert.Fail);
+        Assert.Equal([null, null], rows.Select(row => row.Error));
     }
 
     [Theory]
