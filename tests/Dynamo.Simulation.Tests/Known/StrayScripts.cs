@@ -21,7 +21,7 @@ internal static class StrayScripts
         return PutVolumesBack(site, abandoned);
     });
 
-    /// <summary>A restore is given up at once. The cluster splits its partitions, and then meets two disks of it.</summary>
+    /// <summary>A restore is given up at once. The cluster splits its ring, and meets two disks of it.</summary>
     public static SimulationRun WriteToStraysRefusedForPlan() => Run(Nodes(5), (site, abandoned) =>
     {
         var (cluster, admin) = (site.Cluster, new DisasterOperator(site).Admin);
@@ -71,7 +71,7 @@ internal static class StrayScripts
         });
     }
 
-    /// <summary>Two of five nodes start on the disks of a ring of three. A third one restarts, and hears only them.</summary>
+    /// <summary>Two of five nodes start on the disks of a ring of three. A third restarts beside them.</summary>
     public static SimulationRun RestartBesideSmallerRing() => Run(Nodes(5), (site, abandoned) =>
     {
         var (cluster, members) = (site.Cluster, abandoned.Members);
@@ -109,7 +109,8 @@ internal static class StrayScripts
         cluster.World.StallsRepair = false;
         site.Wait(30);
         var client = cluster.Client("late", resendsPuts: false);
-        var put = cluster.Run(DynamoResult.OfAsync(client.PutAsync("k", new byte[1], DynamoContext.None)), DisasterSite.Limit);
+        var putting = client.PutAsync("k", new byte[1], DynamoContext.None);
+        var put = cluster.Run(DynamoResult.OfAsync(putting), DisasterSite.Limit);
         site.Ledger.Demand(Rule.Available, put.IsDone, "a put fails although two members of the rebuilt ring are up");
         cluster.Kill(old, losesTail: false);
         old.Disk.Wipe();
