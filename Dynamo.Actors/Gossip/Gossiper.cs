@@ -9,6 +9,7 @@ using Dynamo.Core.Backup;
 using Dynamo.Core.Disasters;
 using Dynamo.Core.FailureDetection;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
@@ -374,6 +375,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         if (state.Level > _view.Level && !_view.Ring.IsNone) _log.Info("the feature level is now {0}", state.Level.Release());
         // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
         if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
+        // An empty store can reach the incarnation in which its predecessor stopped. A higher one ends that clean stop.
+        if (!_isDraining && CleanStops.HasStopped(state, _self.Id))
+            state = state.With(_self = OwnMember.Refute(_self, _self.Incarnation));
         state = _store.On(new StoreEvent.Adopting(), state);
         if (!_isDraining) state = StopNotices.Withdraw(state, _self.Id);
         foreach (var reconcile in _reconcilers) state = reconcile(_view, state);

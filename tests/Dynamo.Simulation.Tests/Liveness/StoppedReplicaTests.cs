@@ -44,4 +44,25 @@ public sealed class StoppedReplicaTests
 
         Assert.False(StopNotices.IsGiven(peer.FullState, node.Id));
     });
+
+    // Peers relay no put to a node whose incarnation has the mark of a clean stop, so conditional puts had two winners.
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_node_that_starts_empty_after_a_clean_stop_has_a_new_incarnation(int index) => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        var (node, peer) = (run.Nodes[index], run.Nodes[(index + 1) % 3]);
+        var stopped = peer.State.Members[node.Id].Incarnation;
+
+        run.Cluster.Stop(node, () =>
+        {
+            node.Disk.Wipe();
+            run.Cluster.Start(node);
+        });
+        run.Pass(12);
+
+        Assert.True(peer.State.Members[node.Id].Incarnation > stopped, $"{node.Id} still has incarnation {stopped}");
+    });
 }
