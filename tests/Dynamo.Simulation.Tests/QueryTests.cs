@@ -166,6 +166,7 @@ public sealed class QueryTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void Anti_entropy_repairs_a_leaf_that_fits_no_message() => Run(s =>
     {
         // These items have a tree leaf in common, and three pages of keys.

@@ -68,6 +68,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
 
     /// <summary>Like SIGSTOP and SIGCONT to all.</summary>
     [Fact]
+    [Trait("Level", "Soak")]
     public void Hardly_anybody_is_believed_dead_when_all_stand_still_for_ten_seconds() => Starve((gossip, end) =>
     {
         foreach (var node in gossip.Nodes)
@@ -78,6 +79,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_paused_node_is_missed_and_comes_back_by_itself_with_a_correct_view()
     {
         OwnThread.ForEachSeed(Simulation.FewSeeds(5), seed =>
@@ -97,6 +99,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_partition_is_seen_from_both_sides_and_heals_by_itself()
     {
         OwnThread.ForEachSeed(Simulation.FewSeeds(5), seed =>

@@ -34,6 +34,7 @@ public sealed class CompletenessTests
         retention: 20);
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void The_owners_notice_the_end_of_a_restore_without_waiting_for_a_directory() => Run(s =>
     {
         using var target = new MemoryTarget();

@@ -103,6 +103,7 @@ public sealed class DeclaredIndexTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_linked_site_builds_its_own_index_and_can_drop_it_in_both() => TwoSites.Run(s =>
     {
         s.Finish(s.East.Client.OverwriteAsync("a", System.Text.Encoding.UTF8.GetBytes(Oslo)));

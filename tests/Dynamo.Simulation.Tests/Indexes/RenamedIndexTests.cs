@@ -19,6 +19,7 @@ public sealed class RenamedIndexTests
     private const string FormerBucket = "indexes.sim";
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void The_former_entries_go_from_every_node_also_after_the_setting_is_removed() => Run(s =>
     {
         Fill(s);
@@ -34,6 +35,7 @@ public sealed class RenamedIndexTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_cluster_that_takes_its_former_name_again_trusts_no_cursor_whose_entries_are_deleted() => Run(s =>
     {
         Fill(s);

@@ -45,6 +45,7 @@ public sealed class SliceTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void The_slices_of_a_dead_owner_are_taken_over_and_the_whole_cursor_skips_none() => Run(
         s =>
         {

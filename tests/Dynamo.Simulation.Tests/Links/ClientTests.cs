@@ -137,6 +137,7 @@ public sealed class ClientTests
     }, both: "dynamo.bucket { n = 1, r = 1, w = 1 }");
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_client_leaves_a_site_that_refuses_writes_but_not_one_that_has_lost_a_node() => TwoSites.Run(s =>
     {
         s.East.Put("k");
@@ -166,6 +167,7 @@ public sealed class ClientTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_client_switches_ever_more_rarely_between_two_sites_that_fail() => TwoSites.Run(s =>
     {
         s.East.Put("k");

@@ -68,6 +68,7 @@ public sealed class LinkingTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_site_that_refuses_writes_is_not_sent_its_backlog_in_a_loop() => TwoSites.Run(s =>
     {
         s.Link();
@@ -123,6 +124,7 @@ public sealed class LinkingTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_site_whose_clocks_run_ahead_says_so_and_keeps_the_values_that_seem_expired() => TwoSites.Run(s =>
     {
         s.Link();

@@ -100,6 +100,7 @@ public sealed class PitfallTests
     }, "dynamo.links.compare-interval = 1h");
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void Neither_a_huge_record_nor_a_bucket_without_a_quorum_blocks_other_keys() => TwoSites.Run(s =>
     {
         s.West.SetBucket("all", BucketOptions.Default with { Quorum = new QuorumRules(3, 1, 3) });
