@@ -7,6 +7,7 @@ namespace Dynamo.Cli.Tests;
 
 public sealed partial class ImportFileTests
 {
+    private const string NameAll = "name them all, or choose another delimiter with --delimiter";
     private static readonly FileLayout Headerless = new("id") { Columns = ["id", "name"] };
 
     [Theory]
@@ -31,15 +32,15 @@ public sealed partial class ImportFileTests
     [Theory]
     [InlineData("1;a;b\n2;c;d", "id,v", "line 1 do not match --columns: expected 2 (got 3)")]
     [InlineData("1,a\n2,b", "id", "line 1 do not match --columns: expected 1 (got 2)")]
-    [InlineData("1;a\n2;b", "id", "';' gives 2 columns, but --columns has 1: name them all")]
-    [InlineData("1\tLee, Ann\t30\n2\tDoe, Bob\t41", "id,v", "tab gives 3 columns, but --columns has 2: name them all")]
+    [InlineData("1;a\n2;b", "id", "';' gives 2 columns, but --columns has 1: " + NameAll)]
+    [InlineData("1\tLee, Ann\t30\n2\tDoe, Bob\t41", "id,v", "tab gives 3 columns, but --columns has 2: " + NameAll)]
     [InlineData("1\tLee, Ann\n2\tDoe, Bob", "id,v", "both ',' and tab give 2 columns: choose with --delimiter")]
     [InlineData("1;2,5\n2;3,5", "id,v", "both ',' and ';' give 2 columns: choose with --delimiter")]
     [InlineData("1,a", "no,v", "there is no column 'id'; --columns has: no, v")]
     public void Named_columns_that_do_not_fit_the_file_are_refused(string text, string columns, string error)
     {
         var layout = ById with { Columns = columns.Split(',') };
-        Assert.Contains(error, Assert.Throws<InvalidDataException>(() => Read(text, layout)).Message);
+        Assert.EndsWith(error, Assert.Throws<InvalidDataException>(() => Read(text, layout)).Message);
     }
 
     [Theory]
