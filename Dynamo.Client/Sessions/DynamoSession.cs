@@ -50,7 +50,8 @@ public sealed class DynamoSession
         for (var pause = FirstPause; !TrySee(key, got); pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
         {
             await _clock.PauseAsync(pause, cancellation).ConfigureAwait(false);
-            got = await GetAgainAsync(key, settings ?? RequestSettings.Default, deadline - Now, cancellation).ConfigureAwait(false) ?? throw new DynamoStaleException(key, limit);
+            got = await GetAgainAsync(key, settings, deadline - Now, cancellation).ConfigureAwait(false)
+                ?? throw new DynamoStaleException(key, limit);
         }
         return got;
     }
@@ -107,17 +108,29 @@ public sealed class DynamoSession
         }
     }
 
-    // Null: there was no time left for an answer.
-    private async Task<GetResult?> GetAgainAsync(DynamoKey key, RequestSettings settings, TimeSpan left, CancellationToken cancellation)
+    // Returns null if no response comes in the time that is left. The get keeps its whole timeout: with only the last
+    // milliseconds, it would fail as overloaded or miss its quorum in a healthy cluster.
+    private async Task<GetResult?> GetAgainAsync(
+        DynamoKey key, RequestSettings? settings, TimeSpan left, CancellationToken cancellation)
     {
         if (left <= TimeSpan.Zero) return null;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         try
         {
-            return await _client.GetAsync(key, settings with { Timeout = left }, cancellation).ConfigureAwait(false);
+            var get = _client.GetAsync(key, settings, ended.Token);
+            var first = await Task.WhenAny(get, _clock.PauseAsync(left, ended.Token)).ConfigureAwait(false);
+            cancellation.ThrowIfCancellationRequested();
+            // The pause throws if the client was closed.
+            await first.ConfigureAwait(false);
+            return first == get ? await get.ConfigureAwait(false) : null;
         }
         catch (DynamoUnavailableException e) when (e.IsTimeout)
         {
             return null;
+        }
+        finally
+        {
+            ended.CancelInline();
         }
     }
 

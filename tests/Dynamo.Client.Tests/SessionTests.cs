@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Akka.Actor;
 using Dynamo.Client.Sessions;
@@ -76,6 +77,67 @@ public sealed class SessionTests(Peers peers) : ClientTest(peers)
         Assert.Equal("old", Encoding.UTF8.GetString((await dynamo.GetAsync("cart")).Values.Single().Span));
     }
 
+    // The client refuses a get whose timeout ends before it is sent, and a node misses its quorum in too short a time.
+    [Fact]
+    public async Task A_retry_has_the_whole_timeout_and_is_cancelled_at_the_deadline()
+    {
+        var settings = new RequestSettings(Timeout: TimeSpan.FromMilliseconds(500));
+        var unanswered = new TaskCompletionSource<GetResult>();
+        var client = await ScriptAsync(retry: unanswered.Task);
+        var session = client.Session();
+        await session.GetAsync("cart");
+
+        await Assert.ThrowsAsync<DynamoStaleException>(() => session.GetAsync("cart", settings).WaitAsync(Given.Long));
+
+        Assert.All(client.Calls.Skip(2), retry =>
+        {
+            Assert.Equal(settings, retry.Settings);
+            Assert.True(retry.Cancellation.IsCancellationRequested);
+        });
+    }
+
+    [Fact]
+    public async Task A_retry_that_fails_before_the_deadline_names_its_own_cause()
+    {
+        var refusal = new DynamoOverloadedException("full");
+        var client = await ScriptAsync(retry: Task.FromException<GetResult>(refusal));
+        var session = client.Session();
+        await session.GetAsync("cart");
+
+        var get = session.GetAsync("cart", new RequestSettings(Timeout: Given.Long));
+
+        Assert.Same(refusal, await Assert.ThrowsAsync<DynamoOverloadedException>(() => get));
+    }
+
+    [Fact]
+    public async Task A_get_that_is_cancelled_during_a_retry_is_not_stale()
+    {
+        var client = await ScriptAsync(retry: new TaskCompletionSource<GetResult>().Task);
+        var session = client.Session();
+        await session.GetAsync("cart");
+        using var cancel = new CancellationTokenSource();
+        var get = session.GetAsync("cart", new RequestSettings(Timeout: Given.Long), cancel.Token);
+        AwaitCondition(() => client.Calls.Count == 3, Given.Long, Given.Often);
+
+        await cancel.CancelAsync();
+
+        var cancelled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => get);
+        Assert.Equal(cancel.Token, cancelled.CancellationToken);
+    }
+
+    /// <summary>A client whose gets return the current value, then an older one, and then the given task.</summary>
+    private async Task<ScriptedGets> ScriptAsync(Task<GetResult> retry)
+    {
+        await using var dynamo = await ConnectAsync();
+        var current = dynamo.GetAsync("cart");
+        Answer(request => Found(request, "apple", Seen));
+        await current.WaitAsync(Given.Long);
+        var older = dynamo.GetAsync("cart");
+        Answer(request => Found(request, "old", Older));
+        await older.WaitAsync(Given.Long);
+        return new ScriptedGets(dynamo, [current, older, retry]);
+    }
+
     private static GetReply Found(ClientRequest request, string value, CausalContext seen) =>
         new(request.Id, value.Length == 0 ? [] : [Encoding.UTF8.GetBytes(value)], Token(seen), 2);
 
@@ -89,6 +151,18 @@ public sealed class SessionTests(Peers peers) : ClientTest(peers)
     {
         var request = Assert.Single(Coordinators[Walk[0]].ExpectMsg<ClientBatch>(Given.Long).Requests);
         Coordinators[Walk[0]].Reply(new ClientReplies([reply(request)], StateHash));
+    }
+
+    private sealed class ScriptedGets(IDynamoClient inner, Task<GetResult>[] results)
+        : Decorator0110(inner), IDynamoClient
+    {
+        public ConcurrentQueue<(RequestSettings? Settings, CancellationToken Cancellation)> Calls { get; } = [];
+
+        Task<GetResult> IDynamoClient.GetAsync(DynamoKey key, RequestSettings? settings, CancellationToken cancellation)
+        {
+            Calls.Enqueue((settings, cancellation));
+            return results[Calls.Count - 1].WaitAsync(cancellation);
+        }
     }
 
     private sealed class Behind : UntypedActor
