@@ -28,6 +28,9 @@ public sealed class FeedMemoryTests : IAsyncLifetime
             """);
         await Node.InitializeAsync();
         await FeedReader.SetAsync(Node, "b", "1h");
+        // Until the feed's index is built, a stream from now also gets old keys, and so is not idle.
+        using var untilBuilt = await FeedReader.OpenAsync(Node, "b", "until-caught-up=true");
+        await untilBuilt.RestAsync();
     }
 
     public async Task DisposeAsync()
