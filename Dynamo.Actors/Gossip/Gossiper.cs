@@ -194,7 +194,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case AdoptFoundings adopt: OnAdoptFoundings(adopt); break;
             case RecoverRing recover: OnRecoverRing(recover); break;
             case EnforcementQuery query: OnEnforcementQuery(query); break;
-            case DrainRequest drain: _isDraining = drain.IsOn; break;
+            case DrainRequest drain: OnDrain(drain); break;
             case BucketStatesRequest request: Sender.Tell(Directories.Answer(request, _settings, _view.State)); break;
             case DirectoryRequest request: Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _isDraining)); break;
             case SavedDirectoryRequest: OnSavedDirectoryRequest(); break;
@@ -437,6 +437,15 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         Change(state);
         ChangeLog.Add(Context.System, _log, Sender, change, answer);
         Sender.Tell(answer);
+    }
+
+    private void OnDrain(DrainRequest drain)
+    {
+        _isDraining = drain.IsOn;
+        if (_isDraining) return;
+        // Withdraws a stop that the node learned of while it was drained. Until then, peers relay no put to it.
+        Adopt(_view.State);
+        Publish();
     }
 
     private void OnEnforcementQuery(EnforcementQuery query)

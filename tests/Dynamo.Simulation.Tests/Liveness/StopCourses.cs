@@ -5,7 +5,7 @@ using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Liveness;
 
-/// <summary>Conditional puts just after a clean stop, while the peers still believe that the node is up.</summary>
+/// <summary>Conditional puts after a clean stop: before the peers notice it, and once the node runs again.</summary>
 internal static class StopCourses
 {
     public static readonly SimOptions Options = new(Nodes: 5);
@@ -40,5 +40,24 @@ internal static class StopCourses
         var puts = run.Send(keys.Select(key => new Operation(Verb.PutIfAbsent, key)));
 
         return [.. puts.Where(put => !put.IsOk).Select(put => new Violation(Rule.Available, $"{put}")), .. run.Check()];
+    }
+
+    /// <summary>Races clients that each reach only one node. All nodes must be up: no split view is excused.</summary>
+    public static IEnumerable<Violation> RaceThroughEachNode(ScriptedRun run)
+    {
+        var (world, history) = (run.Cluster.World, run.Workload.History);
+        var racers = new Workload(history, [.. run.Nodes.Select(ClientOf)], world.Delay);
+        run.Pass(3);
+        history.AgreedFrom = history.Now;
+        for (var i = 0; i < 16; i++) run.Cluster.Finish(racers.RaceAsync());
+        return run.Check();
+
+        ClientEndpoint ClientOf(SimNode contact)
+        {
+            var name = $"racer-{contact.Id}";
+            var client = run.Cluster.Client(name, resendsPuts: false);
+            foreach (var other in run.Nodes.Except([contact])) world.Network.Cut(name, other.Id.Name);
+            return new ClientEndpoint(client, Scenario.Usual.Grace / 2);
+        }
     }
 }

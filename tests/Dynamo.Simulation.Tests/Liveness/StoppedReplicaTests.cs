@@ -1,4 +1,6 @@
+using Akka.Actor;
 using Dynamo.Core.Gossip;
+using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -64,5 +66,28 @@ public sealed class StoppedReplicaTests
         run.Pass(12);
 
         Assert.True(peer.State.Members[node.Id].Incarnation > stopped, $"{node.Id} still has incarnation {stopped}");
+        Assert.Empty(StopCourses.RaceThroughEachNode(run));
+    });
+
+    // With a held level there is no notice, so only the mark of the handoff is left from the former life.
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Races_have_one_winner_after_an_empty_start_during_a_drain(bool holdsLevel) => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3) { HoldsLevel = holdsLevel });
+        var node = run.Nodes[0];
+        run.Cluster.Stop(node, () =>
+        {
+            node.Disk.Wipe();
+            run.Cluster.Start(node);
+            node.Root.Tell(new DrainRequest(IsOn: true), ActorRefs.NoSender);
+        });
+        run.Pass(20);
+
+        node.Root.Tell(new DrainRequest(IsOn: false), ActorRefs.NoSender);
+        run.Pass(3);
+
+        Assert.Empty(StopCourses.RaceThroughEachNode(run));
     });
 }
