@@ -115,14 +115,15 @@ public sealed class DynamoSession
     {
         if (left <= TimeSpan.Zero) return null;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var timer = CancelAtDeadlineAsync();
         try
         {
-            var get = _client.GetAsync(key, settings, ended.Token);
-            var first = await Task.WhenAny(get, _clock.PauseAsync(left, ended.Token)).ConfigureAwait(false);
+            return await _client.GetAsync(key, settings, ended.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (ended.IsCancellationRequested)
+        {
             cancellation.ThrowIfCancellationRequested();
-            // The pause throws if the client was closed.
-            await first.ConfigureAwait(false);
-            return first == get ? await get.ConfigureAwait(false) : null;
+            return null;
         }
         catch (DynamoUnavailableException e) when (e.IsTimeout)
         {
@@ -130,6 +131,13 @@ public sealed class DynamoSession
         }
         finally
         {
+            ended.CancelInline();
+            await timer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task CancelAtDeadlineAsync()
+        {
+            await _clock.PauseAsync(left, ended.Token).ConfigureAwait(false);
             ended.CancelInline();
         }
     }

@@ -125,6 +125,23 @@ public sealed class SessionTests(Peers peers) : ClientTest(peers)
         Assert.Equal(cancel.Token, cancelled.CancellationToken);
     }
 
+    [Fact]
+    public async Task A_retry_that_is_in_flight_when_the_client_is_disposed_fails_as_any_get_does()
+    {
+        await using var dynamo = await ConnectAsync();
+        var session = dynamo.Session();
+        var first = session.GetAsync("cart");
+        Answer(request => Found(request, "apple", Seen));
+        await first.WaitAsync(Given.Long);
+        var get = session.GetAsync("cart");
+        Answer(request => Found(request, "old", Older));
+        Coordinators[Walk[0]].ExpectMsg<ClientBatch>(Given.Long);
+
+        await dynamo.DisposeAsync();
+
+        await Assert.ThrowsAsync<DynamoUnavailableException>(() => get.WaitAsync(Given.Long));
+    }
+
     /// <summary>A client whose gets return the current value, then an older one, and then the given task.</summary>
     private async Task<ScriptedGets> ScriptAsync(Task<GetResult> retry)
     {
