@@ -120,9 +120,9 @@ public sealed class DynamoSession
         {
             return await _client.GetAsync(key, settings, ended.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (ended.IsCancellationRequested)
+        catch (OperationCanceledException e) when (ended.IsCancellationRequested)
         {
-            cancellation.ThrowIfCancellationRequested();
+            if (cancellation.IsCancellationRequested) throw new TaskCanceledException(e.Message, e, cancellation);
             return null;
         }
         catch (DynamoUnavailableException e) when (e.IsTimeout)

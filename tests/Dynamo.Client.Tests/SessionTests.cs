@@ -121,7 +121,7 @@ public sealed class SessionTests(Peers peers) : ClientTest(peers)
 
         await cancel.CancelAsync();
 
-        var cancelled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => get);
+        var cancelled = await Assert.ThrowsAsync<TaskCanceledException>(() => get);
         Assert.Equal(cancel.Token, cancelled.CancellationToken);
     }
 
