@@ -88,6 +88,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private string _http = "";
     private RollbackWatch? _rollbacks;
     private bool _isDraining;
+    private bool _isStopping;
     private bool _hasFailed;
 
     public NodeActor(DynamoSettings settings, IStorageEngine engine, Member self, IActorRef receptionist, Func<IdleProcessors> processors)
@@ -187,7 +188,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 foreach (var job in (string[])[NodePaths.Transfers, NodePaths.HandOff, NodePaths.Hints, NodePaths.AntiEntropy])
                     Context.Child(Named(job)).Tell(message);
                 break;
-            case DrainRequest drain: Drain(drain); break;
+            case DrainRequest drain: Drain(drain with { IsOn = drain.IsOn || _isStopping }, Sender); break;
             case ReceptionistRestarted restarted: OnRestarted(Sender, restarted.Cause); break;
             case Terminated ended: Fail(_failures.Stopped(ended.ActorRef), null); break;
             default: Unhandled(message); break;
@@ -394,7 +395,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         if (!Timers.IsTimerActive("gone")) Timers.StartSingleTimer("gone", new NodeGone(words, isExpelled), RoundsToTell * _settings.Gossip.Interval);
     }
 
-    private void Drain(DrainRequest drain)
+    private void Drain(DrainRequest drain, IActorRef replyTo)
     {
         // Who drains a node asks again until it is done.
         if (drain.IsOn != _isDraining) ChangeLog.Add(Context.System, _log, Sender, drain, drain);
@@ -402,11 +403,14 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         Context.Child(Named(NodePaths.Hints)).Tell(drain);
         Context.Child(NodePaths.Gossiper).Tell(drain);
         Task.WhenAll(_coordinators.Select(coordinator => coordinator.Ask<DrainState>(drain, _settings.Request.Timeout)))
-            .PipeTo(Sender, success: all => new DrainState(drain.IsOn, all.Sum(s => s.InFlight), _engine.Figures.Hints));
+            .PipeTo(replyTo, success: all => new DrainState(drain.IsOn, all.Sum(s => s.InFlight), _engine.Figures.Hints));
     }
 
     private void OnPrepareStop(PrepareStop stop)
     {
+        // A stopping node stays drained, also after 'drain --off': otherwise it would withdraw its stop notice.
+        _isStopping = true;
+        if (!_isDraining) Drain(new DrainRequest(IsOn: true), ActorRefs.Nobody);
         var announcement = new StopAnnouncement(Context.System, Context.Child(NodePaths.Gossiper));
         var announced = _last is null ? Task.CompletedTask : announcement.RunAsync(_last.View);
         var handedOff = Context.Child(NodePaths.Links).Ask<PrepareStop>(stop, _settings.Request.Timeout);

@@ -25,6 +25,7 @@ internal static class DrainCommand
             if (isOn && !state.IsDone)
                 state = await new ClusterPoll(call, cluster).UntilAsync((_, _) => DrainAsync(), s => s.IsDone, call.Get(limit) ?? Usual);
             if (call.IsJson) PrintJson(member.Id.Name, state);
+            else if (!isOn && state.IsOn) Console.Out.WriteLine($"{member.Id} is stopping; its restart ends the drain");
             else Console.Out.WriteLine(Sentence(member.Id.Name, state));
             return !isOn || state.IsDone ? ExitCodes.Done : ExitCodes.Failed;
 

@@ -20,7 +20,9 @@ internal static class StopCourses
     }
 
     /// <param name="isOwed">Whether the other nodes can serve a key with these primaries.</param>
-    public static IEnumerable<Violation> StopAndPut(ScriptedRun run, string bucket, Func<SimNode[], bool> isOwed)
+    /// <param name="commands">What the node gets once it is drained. Null: only the command to prepare its stop.</param>
+    public static IEnumerable<Violation> StopAndPut(
+        ScriptedRun run, string bucket, Func<SimNode[], bool> isOwed, object[]? commands = null)
     {
         var node = run.Nodes[0];
         Key[] keys =
@@ -32,7 +34,7 @@ internal static class StopCourses
         Assert.NotEmpty(keys);
         run.Put(new Key(bucket, "first"));
         run.Await(run.Cluster.Admin("stopper").DrainAsync(node.Address, isOn: true, TimeSpan.FromSeconds(5)));
-        node.Root.Tell(new PrepareStop(), ActorRefs.NoSender);
+        foreach (var command in commands ?? [new PrepareStop()]) node.Root.Tell(command, ActorRefs.NoSender);
         run.Pass(3);
         // A real node falls silent before its connections close.
         node.Process.Pause();

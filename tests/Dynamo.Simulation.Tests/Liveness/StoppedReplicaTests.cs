@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Dynamo.Actors.Links;
 using Dynamo.Core.Gossip;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
@@ -29,6 +30,20 @@ public sealed class StoppedReplicaTests
         using var run = new ScriptedRun(WithRegisters, StopCourses.Options);
 
         Assert.Empty(StopCourses.StopBesideDeadMember(run, Workload.Registers));
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void No_conditional_put_fails_after_a_stop_whose_drain_an_operator_ends(bool isEarly) => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        // The stop notice is for peers, so the puts must go through them.
+        run.Cluster.World.Network.Cut("c1", run.Nodes[0].Id.Name);
+        var off = new DrainRequest(IsOn: false);
+        object[] commands = isEarly ? [off, new PrepareStop()] : [new PrepareStop(), off];
+
+        Assert.Empty(StopCourses.StopAndPut(run, Workload.Plain, isOwed: _ => true, commands));
     });
 
     [Fact]
