@@ -24,6 +24,10 @@ internal static class KnownFaults
             found.Rule == Rule.Linearizable && found.Text.Contains(" stale shows []", StringComparison.Ordinal)
             && world.Cluster!.Nodes.Any(node => node.Process.IsAlive && Completeness.MayLackBucketOptions(node.FullState))),
 
+        // A node tells only its peers that it stops. A client learns of the drain from the node's responses.
+        new("put-at-the-end-of-a-clean-stop", StopScripts.PutFromClientThatMissedTheDrain,
+            Breaks(Hazard.ClientMissedDrain, Rule.Available)),
+
         // The members refuse only a recovery that would make their stores old, or would discard a plan.
         new("revival-by-disk-of-young-recovery", StrayScripts.StrayFromYoungRecovery,
             Breaks(Hazard.YoungRecovery, Rule.DeletedStaysDeleted)),
