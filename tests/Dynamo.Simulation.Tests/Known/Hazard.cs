@@ -23,4 +23,7 @@ public enum Hazard
 
     /// <summary>A node ends its clean stop, and a connected client has not heard of its drain.</summary>
     ClientMissedDrain,
+
+    /// <summary>A linearizable collection is queried while no majority of its primaries can store a vote.</summary>
+    TooFewVoters,
 }

@@ -24,6 +24,12 @@ internal static class KnownFaults
             found.Rule == Rule.Linearizable && found.Text.Contains(" stale shows []", StringComparison.Ordinal)
             && world.Cluster!.Nodes.Any(node => node.Process.IsAlive && Completeness.MayLackBucketOptions(node.FullState))),
 
+        // The refused put leaves a promise on one primary. A read of that item then needs a round, which must write.
+        new("read-after-a-put-that-failed-disks-refuse", RegisterScripts.QueryAfterRefusedPut, (found, world) =>
+            Breaks(Hazard.TooFewVoters, Rule.Available)(found, world)
+            && found.Text.StartsWith($"{Verb.Query} {Workload.Registers}/", StringComparison.Ordinal)
+            && found.Text.Contains("the key is linearizable", StringComparison.Ordinal)),
+
         // A node tells only its peers that it stops. A client learns of the drain from the node's responses.
         new("put-at-the-end-of-a-clean-stop", StopScripts.PutFromClientThatMissedTheDrain,
             Breaks(Hazard.ClientMissedDrain, Rule.Available)),

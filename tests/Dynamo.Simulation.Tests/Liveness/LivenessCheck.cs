@@ -61,9 +61,12 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         }
         foreach (var item in history.Items.DistinctBy(item => (item.Bucket, item.Collection)).Take(Probes / 2))
         {
+            var (range, quorum) = (Oracle.RangeOfCollection(item), workload.Quorums[item.Bucket]);
+            if (item.Bucket == Workload.Registers && !_oracle.CanVote(range, quorum.N, storesValue: false))
+                cluster.Hazards.Add(Known.Hazard.TooFewVoters);
             await SendAsync(
                 new Operation(Verb.Query, new Key(item.Bucket, "")) { Selection = new(item.Collection) },
-                _oracle.CanRead(Oracle.RangeOfCollection(item), workload.Quorums[item.Bucket]));
+                _oracle.CanRead(range, quorum));
         }
         var canList = _oracle.Partitions.All(p => _oracle.CanRead(_oracle.RangeOf(p), workload.Quorums[Workload.Plain]));
         await SendAsync(new Operation(Verb.List, new Key(Workload.Plain, "")), canList);

@@ -75,6 +75,14 @@ internal sealed class Oracle(SimCluster cluster)
         return hasCoordinator && primaries.Concat(fallbacks).Count(TakesWrites) >= quorum.W;
     }
 
+    /// <summary>A linearizable key needs a majority. A disk that is down to its reserve votes in gets and deletes.</summary>
+    public bool CanVote(KeyRange range, int n, bool storesValue)
+    {
+        var primaries = Primaries(range, n);
+        var voters = primaries.Count(node => Holds(node, range) && (storesValue ? node.Disk.TakesWrites : !node.Disk.IsFull));
+        return 2 * voters > primaries.Length;
+    }
+
     public bool Holds(SimNode node, KeyRange range) => node.Process.IsAlive && (CanRefill(node, range)
         || !node.Disk.Losses.Exists(lost => lost.First.Value <= range.Last.Value && range.First.Value <= lost.Last.Value));
 

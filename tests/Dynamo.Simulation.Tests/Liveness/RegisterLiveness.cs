@@ -1,4 +1,3 @@
-using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -52,18 +51,10 @@ internal sealed class RegisterLiveness(SimCluster cluster, Workload workload, Or
     private async Task SendAsync(IEndpoint endpoint, Verb verb, Key key)
     {
         var request = await workload.SendAsync(endpoint, isStrict: true, new Operation(verb, key));
-        var isOwed = HasMajority(Oracle.RangeOf(key), storesValue: verb is Verb.Overwrite or Verb.PutIfAbsent);
+        var n = workload.Quorums[Workload.Registers].N;
+        var isOwed = oracle.CanVote(Oracle.RangeOf(key), n, storesValue: verb is Verb.Overwrite or Verb.PutIfAbsent);
         var isServed = request.Ending is Ending.Ok or Ending.Denied;
         if (workload.History.Tally.Judges(Rule.Available, isOwed) && !isServed)
             _found.Add(new(Rule.Available, $"{request}"));
-    }
-
-    // A disk that is down to its reserve still votes in gets and deletes.
-    private bool HasMajority(KeyRange range, bool storesValue)
-    {
-        var primaries = oracle.Primaries(range, workload.Quorums[Workload.Registers].N);
-        var voters = primaries.Count(node =>
-            oracle.Holds(node, range) && (storesValue ? node.Disk.TakesWrites : !node.Disk.IsFull));
-        return 2 * voters > primaries.Length;
     }
 }
