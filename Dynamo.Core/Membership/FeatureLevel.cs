@@ -11,6 +11,7 @@ public enum FeatureLevel
     V0100 = 7,
     V0110 = 8,
     V0120 = 9,
+    V0130 = 10,
 }
 
 public static class FeatureLevels
@@ -26,6 +27,7 @@ public static class FeatureLevels
         FeatureLevel.V0100 => "0.10.0",
         FeatureLevel.V0110 => "0.11.0",
         FeatureLevel.V0120 => "0.12.0",
+        FeatureLevel.V0130 => "0.13.0",
         _ => $"protocol {(int)level}",
     };
 }
