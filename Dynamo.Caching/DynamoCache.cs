@@ -82,7 +82,7 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
     private Task<DynamoResult<PutResult>> WriteAsync(
         DynamoKey key, CacheEntry? entry, DynamoContext context, bool isConditional, CancellationToken token)
     {
-        var settings = new RequestSettings(Ttl: entry?.Ttl(NowMs));
+        var settings = new RequestSettings(Ttl: entry?.Ttl(NowMs)) { OwnsValue = client is DynamoClient };
         return (entry?.Encode(), isConditional) switch
         {
             (null, true) => client.TryDeleteIfUnchangedAsync(key, context, settings, token),

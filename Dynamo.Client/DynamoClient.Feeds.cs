@@ -34,6 +34,8 @@ public sealed partial class DynamoClient
         ArgumentNullException.ThrowIfNull(watch.From);
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         var timeout = TimeoutOf(settings ?? RequestSettings.Default);
+        // A poll can outlive the enumeration.
+        watch = watch with { Prefix = watch.Prefix.ToArray() };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
         var members = MembersOf(watch.InSite, stop.Token, settings?.Party);
         var pages = new FeedConsumer(watch, members, timeout).RunAsync().GetAsyncEnumerator(CancellationToken.None);

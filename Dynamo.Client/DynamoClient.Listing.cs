@@ -55,7 +55,8 @@ public sealed partial class DynamoClient
         if (max is < 1 or > KeysPerPage) throw new DynamoBadRequestException($"the page size must be between 1 and {KeysPerPage} (got {max})");
         var (keys, began, mayBeStale) = (new List<DynamoKey>(), Now, false);
         ListPlace? start = PlaceOf(token), place = start;
-        var (dead, requests) = (0, RequestsOf(bucket, prefix, settings, cancellation));
+        // Requests that were sent ahead outlive even a call that succeeds, so they get a copy of the prefix.
+        var (dead, requests) = (0, RequestsOf(bucket, prefix.ToArray(), settings, cancellation));
         do
         {
             try

@@ -31,6 +31,7 @@ public sealed partial class DynamoClient
         DynamoKey key, ReadOnlyMemory<byte> value, RequestSettings? settings = null,
         CancellationToken cancellation = default)
     {
+        var owned = Owned(value, settings);
         var takesTurns = value.Length >= MinBytesToTakeTurns || IsLinearizable(key.Bucket);
         return takesTurns ? InTurnAsync(key, RetryAsync, settings, cancellation) : RetryAsync();
 
@@ -41,7 +42,9 @@ public sealed partial class DynamoClient
         {
             var got = await TryGetContextAsync(key, settings, cancellation).ConfigureAwait(false);
             if (!got.IsDone) return new DynamoResult<PutResult>(null, got.Error);
-            return await TryPutAsync(key, value, got.Value.Context, settings, cancellation).ConfigureAwait(false);
+            var put = WriteOwnedAsync(
+                ResultForm.TryPut, key, owned, isDelete: false, got.Value.Context, settings, cancellation);
+            return await put.ConfigureAwait(false);
         }
     }
 

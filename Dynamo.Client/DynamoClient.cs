@@ -137,7 +137,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
 
     /// <summary>Writes a value that replaces everything its context has seen; values that it has not seen stay as siblings.</summary>
     /// <param name="key">At least 1 byte; the cluster's limit is 1 KiB by default.</param>
-    /// <param name="value">The value; the cluster's limit is 1 MiB by default.</param>
+    /// <param name="value">The value, which is copied; the cluster's limit is 1 MiB by default.</param>
     /// <param name="context">The context of a get or an earlier put of the key; <see cref="DynamoContext.None"/>: nothing was seen.</param>
     /// <param name="settings">Overrides of the bucket's options for this request.</param>
     /// <param name="cancellation">Cancels the wait; the write may still take effect.</param>
@@ -265,7 +265,16 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
 
     private Task<T> WriteAsync<T>(
         ResultForm<T> form, DynamoKey key, ReadOnlyMemory<byte> value, bool isDelete, DynamoContext context, RequestSettings? settings, CancellationToken cancellation,
-        PutTerms? terms = null)
+        PutTerms? terms = null) =>
+        WriteOwnedAsync(form, key, Owned(value, settings), isDelete, context, settings, cancellation, terms);
+
+    // A request can outlive its call: in a queue of the client or of remoting, or in an embedded node.
+    private static ReadOnlyMemory<byte> Owned(ReadOnlyMemory<byte> value, RequestSettings? settings) =>
+        settings is { OwnsValue: true } ? value : value.ToArray();
+
+    private Task<T> WriteOwnedAsync<T>(
+        ResultForm<T> form, DynamoKey key, ReadOnlyMemory<byte> value, bool isDelete, DynamoContext context,
+        RequestSettings? settings, CancellationToken cancellation, PutTerms? terms = null)
     {
         var asked = settings ?? RequestSettings.Default;
         try

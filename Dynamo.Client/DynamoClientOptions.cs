@@ -195,6 +195,12 @@ public sealed record RequestSettings(
     /// <summary>Called if the client has resent the write, and the node that had it first may still carry it out.</summary>
     internal Action? OnResent { get; init; }
 
+    /// <summary>
+    /// The library has made the put's value and never changes it, so the client need not copy it. Pass such settings only
+    /// to a <see cref="DynamoClient"/>: a decorator might forward them with other bytes.
+    /// </summary>
+    internal bool OwnsValue { get; init; }
+
     /// <summary>Reads and writes majorities of the first site's primaries, which the coordinator counts.</summary>
     internal static RequestSettings Majority { get; } =
         new(Ttl: TimeSpan.Zero) { IsMajority = true, AllowStale = false, StaysInFirstSite = true };

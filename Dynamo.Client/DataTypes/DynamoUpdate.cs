@@ -34,15 +34,15 @@ public sealed class DynamoUpdate
     /// <summary>Removes elements from a set, as UTF-8 text. A concurrent addition stays.</summary>
     public static DynamoUpdate Remove(params ReadOnlySpan<string> elements) => new(new DataOperation.Change([], Of(elements)));
 
-    /// <summary>Changes a set of any bytes: removes elements, then adds others.</summary>
+    /// <summary>Changes a set of any bytes: removes elements, then adds others. They are copied.</summary>
     public static DynamoUpdate Change(IEnumerable<ReadOnlyMemory<byte>> adds, IEnumerable<ReadOnlyMemory<byte>> removes) =>
-        new(new DataOperation.Change([.. adds.Select(e => new ByteString(e))], [.. removes.Select(e => new ByteString(e))]));
+        new(new DataOperation.Change([.. adds.Select(CopyOf)], [.. removes.Select(CopyOf)]));
 
-    /// <summary>Writes a register.</summary>
-    public static DynamoUpdate Assign(ReadOnlyMemory<byte> value) => new(new DataOperation.Assign(value));
+    /// <summary>Writes a register. The bytes are copied.</summary>
+    public static DynamoUpdate Assign(ReadOnlyMemory<byte> value) => new(new DataOperation.Assign(value.ToArray()));
 
     /// <summary>Writes a register, as UTF-8 text.</summary>
-    public static DynamoUpdate Assign(string text) => Assign(ByteString.Of(text).Bytes);
+    public static DynamoUpdate Assign(string text) => new(new DataOperation.Assign(ByteString.Of(text).Bytes));
 
     /// <summary>Switches a flag.</summary>
     public static DynamoUpdate Switch(bool isOn) => new(new DataOperation.Switch(isOn));
@@ -67,6 +67,8 @@ public sealed class DynamoUpdate
         }
         return new DynamoUpdate(new DataOperation.Fields(fields.ToImmutable(), [.. (removes ?? []).Select(f => new Field(f.Name, (DataKind)f.Type))]));
     }
+
+    private static ByteString CopyOf(ReadOnlyMemory<byte> element) => new(element.ToArray());
 
     private static ImmutableArray<ByteString> Of(ReadOnlySpan<string> texts)
     {

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
@@ -55,7 +54,7 @@ internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counte
         List<ClientBatch>? unsent = null;
         foreach (var (node, batch) in outbox.Flush(now))
         {
-            if (cluster.CoordinatorOf(node) is { } coordinator) coordinator.Tell(coordinator.IsLocal() ? WithOwnValues(batch) : batch);
+            if (cluster.CoordinatorOf(node) is { } coordinator) coordinator.Tell(batch);
             else (unsent ??= []).Add(batch);
         }
         return unsent;
@@ -89,8 +88,4 @@ internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counte
     {
         for (var attempt = call.Open; attempt is not null; attempt = attempt.Before) Open.Remove(attempt.Id);
     }
-
-    // A local node gets no serialized copy, and may still replicate a value after the caller has reused its buffer.
-    private static ClientBatch WithOwnValues(ClientBatch batch) =>
-        new(ImmutableArray.CreateRange(batch.Requests, request => request is PutRequest put ? put with { Value = put.Value.ToArray() } : request));
 }

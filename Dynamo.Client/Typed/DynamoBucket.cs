@@ -373,9 +373,15 @@ public sealed class DynamoBucket<T>
         { MayBeStale = got.MayBeStale };
     }
 
-    private RequestSettings? WithType(RequestSettings? settings) => WithDemand(
-        settings?.ContentType is null && _codec.ContentType is { } type
-            ? (settings ?? RequestSettings.Default) with { ContentType = type } : settings);
+    /// <summary>The settings of a put whose value the codec has encoded.</summary>
+    private RequestSettings? WithType(RequestSettings? settings)
+    {
+        var type = settings?.ContentType ?? _codec.ContentType;
+        var ownsValue = _client is DynamoClient && DynamoCodec.MakesOwnBytes(_codec);
+        if (type != settings?.ContentType || ownsValue)
+            settings = (settings ?? RequestSettings.Default) with { ContentType = type, OwnsValue = ownsValue };
+        return WithDemand(settings);
+    }
 
     internal T[] Decoded(string key, GetResult got)
     {

@@ -118,6 +118,10 @@ public static class DynamoCodec
     [RequiresDynamicCode(UsesReflection)]
     public static IDynamoCodec<T> WebJson<T>(JsonSerializerOptions options) => LegacyJsonCodec<T>.Web(ReadOnly(options));
 
+    /// <summary>Whether the codec is one of this package that returns a new array for each value.</summary>
+    internal static bool MakesOwnBytes<T>(IDynamoCodec<T> codec) =>
+        codec is DocumentCodec<T> or LegacyJsonCodec<T> or TextCodec;
+
     [RequiresUnreferencedCode(UsesReflection)]
     [RequiresDynamicCode(UsesReflection)]
     private static JsonSerializerOptions ReadOnly(JsonSerializerOptions options)

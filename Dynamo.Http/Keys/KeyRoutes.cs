@@ -97,6 +97,8 @@ internal sealed class KeyRoutes(NodeAccess node)
         {
             ContentType = StorableHeaders.Type(http.Request.ContentType),
             ContentEncoding = StorableHeaders.Encoding(http.Request.Headers.ContentEncoding),
+            // The array of a chunked body has unused room, which a copy drops.
+            OwnsValue = http.Request.ContentLength is not null,
         };
         var write = new KeyWrite(node.Client, node.Reads, http, PathNames.KeyOf(http, query), settings);
         var overwrites = query.Flag("overwrite");

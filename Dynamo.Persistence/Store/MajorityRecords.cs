@@ -16,6 +16,7 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, "Dynamo.Persistence");
     private readonly BucketCheck _bucket = new(client, layout, Majority);
+    private readonly RequestSettings _puts = Majority with { OwnsValue = client is DynamoClient };
     private readonly Retry _retry = new(ClientClock.Of(client), CancellationToken.None) { MaxAttempts = MaxAttempts };
 
     // An overloaded cluster is healthy, and a request that it has refused costs it next to nothing.
@@ -41,7 +42,7 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
 
     public Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context, string? contentType = null)
     {
-        var settings = contentType is null ? Majority : Majority with { ContentType = contentType };
+        var settings = contentType is null ? _puts : _puts with { ContentType = contentType };
         return SendAsync(() => client.PutAsync(key, value, context, settings));
     }
 
