@@ -33,6 +33,25 @@ public sealed class TypedFeedTests(TypedFeedTests.ThreeNodes nodes) : IClassFixt
     }
 
     [Fact]
+    public async Task A_feed_keeps_its_prefix_when_the_caller_reuses_the_memory()
+    {
+        var bucket = await BucketAsync();
+        var prefix = "a"u8.ToArray();
+        await using var pages = Client.WatchAsync(new(bucket.Name) { Prefix = prefix }).GetAsyncEnumerator();
+        await pages.MoveNextAsync();
+
+        prefix[0] = (byte)'b';
+        for (var round = 0; round < 3; round++)
+        {
+            await bucket.PutAsync($"b{round}", 1, default);
+            await bucket.PutAsync($"a{round}", 1, default);
+            do await pages.MoveNextAsync().AsTask().WaitAsync(Given.Long);
+            while (!pages.Current.Changes.Any(change => change.Key == new DynamoKey($"a{round}", bucket.Name)));
+            Assert.All(pages.Current.Changes, change => Assert.Equal((byte)'a', change.Key.Bytes.Span[0]));
+        }
+    }
+
+    [Fact]
     public async Task An_unreadable_value_fails_only_its_own_change_and_its_context_repairs_it()
     {
         var bucket = await BucketAsync();
