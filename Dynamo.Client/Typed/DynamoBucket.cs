@@ -205,12 +205,14 @@ public sealed class DynamoBucket<T>
     /// <param name="values">The keys and values. The puts replace nothing: values that are there stay as siblings.</param>
     /// <param name="settings">Overrides of the bucket's options for each request.</param>
     /// <param name="cancellation">Ends the writing; puts under way may still take effect.</param>
-    /// <exception cref="NotSupportedException">After the last result, if the codec has refused values.</exception>
+    /// <remarks>
+    /// If a key or value cannot be encoded, its result has the error. After the last result, the call rethrows the first
+    /// such exception, such as the codec's <see cref="NotSupportedException"/>.
+    /// </remarks>
     public IAsyncEnumerable<KeyResult<PutResult>> PutManyAsync(
         IEnumerable<KeyValuePair<string, T>> values, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        RefusedValues.PutManyAsync(
-            NotNull.Of(values), (key, value, token) => PutAsync(key, value, DynamoContext.None, settings, token),
-            ResultOf, cancellation);
+        ManyPuts.RunAsync(
+            _client, NotNull.Of(values), (key, value) => BulkOverwrite(key, value, settings), ResultOf, cancellation);
 
     /// <summary>Overwrites the keys of a stream of any length, by <see cref="BulkWrites.WriteAllAsync"/>.</summary>
     /// <param name="values">Read only as fast as they are stored. A value that the codec refuses ends the stream.</param>

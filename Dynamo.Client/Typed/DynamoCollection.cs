@@ -179,8 +179,8 @@ public sealed class DynamoCollection<T>
     public IAsyncEnumerable<ItemResult<PutResult>> PutManyAsync(
         IEnumerable<KeyValuePair<DynamoSortKey, T>> values, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
-        RefusedValues.PutManyAsync(
-            NotNull.Of(values), (sort, value, token) => PutAsync(sort, value, DynamoContext.None, settings, token),
+        ManyPuts.RunAsync(
+            _client, NotNull.Of(values), (sort, value) => _bucket.At(sort).BulkOverwrite(Key, value, settings),
             ResultOf, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.WriteAllAsync"/>
