@@ -72,7 +72,7 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
         // A model's constructor or setter may reject a stored value with any exception.
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            throw JsonValues.Unreadable(typeof(T), e);
+            throw JsonValues.Unreadable(typeof(T), e, bytes.Span);
         }
         return value ?? throw JsonValues.NullValue(typeof(T));
     }

@@ -22,20 +22,28 @@ internal static class JsonValues
     };
 
     /// <summary>Deserializes stored bytes. Returns null for the JSON literal null.</summary>
-    public static T? Read<T>(ReadOnlySpan<byte> bytes, JsonTypeInfo<T> contract)
-    {
-        // Some Windows tools write a BOM, which the serializer rejects.
-        var json = bytes is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : bytes;
-        return JsonSerializer.Deserialize(json, contract);
-    }
+    public static T? Read<T>(ReadOnlySpan<byte> bytes, JsonTypeInfo<T> contract) =>
+        JsonSerializer.Deserialize(WithoutBom(bytes), contract);
 
     public static FormatException NullValue(Type type) => new($"the value is null: expected JSON for {type.Name}");
 
-    public static FormatException Unreadable(Type type, Exception cause)
+    public static FormatException Unreadable(Type type, Exception cause, ReadOnlySpan<byte> bytes) =>
+        new($"the value is not valid JSON for {type.Name}: {cause.Message}{AdviceFor(cause, bytes)}", cause);
+
+    /// <inheritdoc cref="CaseTwins.Behind"/>
+    public static (string First, string Second)? TwinsBehind(Exception cause, ReadOnlySpan<byte> bytes) =>
+        CaseTwins.Behind(cause, WithoutBom(bytes));
+
+    private static string AdviceFor(Exception cause, ReadOnlySpan<byte> bytes)
     {
-        var advice = cause.Message.Contains("could not be mapped", StringComparison.Ordinal)
-            ? " Add the property to that type, or a [JsonExtensionData] property that keeps unknown fields."
-            : "";
-        return new($"the value is not valid JSON for {type.Name}: {cause.Message}{advice}", cause);
+        if (cause.Message.Contains("could not be mapped", StringComparison.Ordinal))
+            return " Add the property to that type, or a [JsonExtensionData] property that keeps unknown fields.";
+        if (TwinsBehind(cause, bytes) is not var (first, second)) return "";
+        return $" The keys '{first}' and '{second}' differ only by case: "
+            + "remove one of them in a bucket with the codec Document<JsonObject>.";
     }
+
+    // Some Windows tools write a BOM, which the serializer rejects.
+    private static ReadOnlySpan<byte> WithoutBom(ReadOnlySpan<byte> bytes) =>
+        bytes is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : bytes;
 }

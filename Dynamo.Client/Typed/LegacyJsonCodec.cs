@@ -49,9 +49,11 @@ internal sealed class LegacyJsonCodec<T> : IDynamoCodec<T>
         {
             return JsonValues.Read(bytes.Span, _reading) ?? throw JsonValues.NullValue(typeof(T));
         }
-        catch (Exception e) when (e is JsonException or NotSupportedException or InvalidOperationException)
+        // A JsonObject throws ArgumentException for two keys that differ only by case.
+        catch (Exception e) when (e is JsonException or NotSupportedException or InvalidOperationException
+            || JsonValues.TwinsBehind(e, bytes.Span) is not null)
         {
-            throw JsonValues.Unreadable(typeof(T), e);
+            throw JsonValues.Unreadable(typeof(T), e, bytes.Span);
         }
     }
 

@@ -51,6 +51,37 @@ public sealed class DocumentNodeTests
         Assert.Equal("""{"count":5,"text":"5"}""", Encoding.UTF8.GetString(json.Span));
     }
 
+    [Theory]
+    [InlineData("status", "Status")]
+    [InlineData("statusOfTheLastDelivery", "StatusOfTheLastDelivery")]
+    public void The_error_of_a_read_names_both_keys_that_differ_only_by_case(string stored, string added)
+    {
+        var json = Encoding.UTF8.GetBytes($$"""[{"links":{"aB3":1,"Ab3":2},"{{stored}}":1,"{{added}}":2}]""");
+        var withoutLinks = Encoding.UTF8.GetBytes($$"""{"{{stored}}":1,"{{added}}":2}""");
+
+        FormatException[] errors =
+        [
+            Assert.Throws<FormatException>(() => DynamoCodec.Document<List<Parcel>>().Decode(json)),
+            Assert.Throws<FormatException>(() => DynamoCodec.WebJson<Parcel>().Decode(withoutLinks)),
+            Assert.Throws<FormatException>(() => DynamoCodec.WebJson<JsonObject>().Decode(withoutLinks)),
+        ];
+
+        Assert.All(errors, error => Assert.Contains($"'{stored}' and '{added}'", error.Message, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("""{"links":{"aB3":1,"Ab3":2},"status":1,"status":2}""")]
+    [InlineData("""{"links":{"aB3":1,"Ab3":2},"status":"new"}""")]
+    [InlineData("""{"status":1,"Status":2,""")]
+    public void The_keys_of_a_node_are_not_blamed_for_another_fault(string json)
+    {
+        var error = Assert.Throws<FormatException>(() => DynamoCodec.Document<Parcel>().Decode(Encoding.UTF8.GetBytes(json)));
+
+        Assert.DoesNotContain("only by case", error.Message, StringComparison.Ordinal);
+    }
+
+    private sealed record Parcel(JsonObject? Links = null, int Status = 0, int StatusOfTheLastDelivery = 0);
+
     private readonly record struct Fee(int Amount) : IPrice;
 
     [JsonConverter(typeof(Converter<Tax>))]
