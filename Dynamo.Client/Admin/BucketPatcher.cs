@@ -53,7 +53,7 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
     /// <exception cref="DynamoBadRequestException">The cluster would refuse the patch.</exception>
     public Task ValidateAsync(ClusterDirectory here, BucketPatch patch)
     {
-        if (here.State.Level >= FeatureLevel.V080) return AskAsync(OrderFor(here, patch) with { IsDryRun = true });
+        if (here.State.Level >= FeatureLevel.V080) return AskAsync(here, OrderFor(here, patch) with { IsDryRun = true });
         if (patch[BucketOption.Feed] is not null && FeedRules.WhyTooOld(here.State.Level) is { } tooOld)
             throw DynamoBadRequestException.Of(new(tooOld, Code: FailureCodes.Unsupported));
         var context = new PatchContext(here.State.Members[here.Node], here.ClusterName, here.Defaults, TimeSpan.Zero, NowMs: 0);
@@ -103,24 +103,42 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
         var (whole, isAtomic) = (OrderFor(here, patch), here.State.Level >= FeatureLevel.V080);
         if (!isAtomic) await ValidateAsync(here, patch).ConfigureAwait(false);
         foreach (var order in isAtomic ? [whole] : PatchBucket.LegacyOrders(whole.Patch))
-            if (whole.WasTried(await AskAsync(order).ConfigureAwait(false))) steps.Done($"{PatchBucket.Of(order)?.Patch}");
+            if (whole.WasTried(await AskAsync(here, order).ConfigureAwait(false))) steps.Done($"{PatchBucket.Of(order)?.Patch}");
     }
 
-    private async Task<IWireMessage> AskAsync(IWireMessage order)
+    private async Task<IWireMessage> AskAsync(ClusterDirectory here, IWireMessage order)
     {
+        var sent = PatchBucket.Of(order);
         try
         {
-            return PatchBucket.Of(order)?.Patch.Sites is null
+            return sent?.Patch.Sites is null
                 ? await nodes.AskGossiperAsync<BucketSet>(contact, order, timeout, cancellation).ConfigureAwait(false)
                 : await nodes.AskLinksAsync(contact, order, timeout, cancellation).ConfigureAwait(false);
         }
-        catch (DynamoUnavailableException e) when (e.IsTimeout && PatchBucket.Of(order) is { IsDryRun: false, Patch: var patch })
+        catch (DynamoUnavailableException e) when (e.IsTimeout && sent is not null)
         {
-            throw new DynamoUnavailableException($"{e.Message}; {patch} may still take effect")
+            var cause = await SilentSitesAsync(here, sent.Patch).ConfigureAwait(false) ?? e.Message;
+            throw new DynamoUnavailableException(sent.IsDryRun ? cause : $"{cause}; {sent.Patch} may still take effect")
             {
-                MayHaveTakenEffect = true,
+                MayHaveTakenEffect = !sent.IsDryRun,
                 IsTimeout = true,
             };
         }
+    }
+
+    /// <summary>Explains a timeout by the sites that a patch leaves out, which the contact must ask first.</summary>
+    /// <returns>Null: the patch leaves out no site, or the contact itself does not respond.</returns>
+    private async Task<string?> SilentSitesAsync(ClusterDirectory here, BucketPatch patch)
+    {
+        if (patch.Sites is not [_, ..] kept) return null;
+        string[] asked = [.. here.State.Links.PeersOf(here.ClusterName, patch.Bucket).Except(kept)];
+        if (asked.Length == 0) return null;
+        var report = await NodeQuestions.MaybeAsync(
+            () => nodes.AskLinksAsync(contact, new LinkReportRequest(false), timeout, cancellation)).ConfigureAwait(false);
+        if (report is null) return null;
+        string[] failing = [.. asked.Intersect(report.Links.Where(link => link.Failure != "").Select(link => link.Peer))];
+        var suspects = string.Join(" or ", failing.Length > 0 ? failing : asked);
+        return $"the linked data centre {suspects} did not confirm to node {here.Node} within "
+            + $"{timeout.TotalSeconds:0.###}s that it has no keys of bucket {patch.Bucket}";
     }
 }
