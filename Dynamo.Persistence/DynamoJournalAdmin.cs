@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Persistence;
 using Dynamo.Client;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Sequencing;
@@ -35,52 +34,21 @@ public sealed class DynamoJournalAdmin
     /// <param name="cancellation">No further id is begun.</param>
     /// <exception cref="ConfigurationException">
     /// The options must name the actors' snapshots: the default store is not one of this package, or it disagrees with
-    /// the journal's own bucket or another store about an id. That id is then left as it is.
+    /// the journal's own bucket or another store about an id. Nothing has changed then.
     /// </exception>
     /// <exception cref="ArgumentException">The journal does not have the named id.</exception>
     public async Task<DynamoRepairReport> RepairAsync(DynamoRepairOptions options, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var snapshotOf = options.SnapshotSequenceNrOf ?? SnapshotNumbersIn(options.SnapshotPluginId);
+        var snapshots = RepairSnapshots.Of(_system, _backend, options);
         var ids = await ListIdsAsync(options.PersistenceId, cancellation).ConfigureAwait(false);
         if (options.PersistenceId is { } named && ids.Count == 0)
             throw new ArgumentException($"the bucket {_backend.Settings.Bucket} has no persistence id '{named}'", nameof(options));
 
-        List<DynamoRepairedActor> actors = [];
-        SortedDictionary<string, Exception> failures = new(StringComparer.Ordinal);
-        var needsNewGeneration = false;
-        try
-        {
-            await Concurrently.ForEachAsync(ids, IdsAtOnce, RepairOneAsync, cancellation).ConfigureAwait(false);
-        }
-        finally
-        {
-            if (needsNewGeneration) await new EventOrder(_backend.Records).RequestGenerationAsync().ConfigureAwait(false);
-        }
-        return new(options.DryRun, [.. actors.OrderBy(actor => actor.PersistenceId, StringComparer.Ordinal)], failures);
-
-        async Task RepairOneAsync(string id)
-        {
-            var repair = new LogRepair(_backend.LogOf(id), () => snapshotOf(id));
-            try
-            {
-                var plan = await (options.DryRun ? repair.PlanAsync() : repair.RunAsync()).ConfigureAwait(false);
-                if (plan.Missing.Length == 0) return;
-                var actor = new DynamoRepairedActor(
-                    id, plan.KeptTo, plan.Highest, [.. plan.Missing.Select(range => (range.First, range.Last))]);
-                // The log keeps the loss on record, even if the caller never gets the report.
-                if (!options.DryRun) _backend.Records.Warn($"repaired: {actor}");
-                lock (actors) actors.Add(actor);
-            }
-            catch (Exception e) when (e is DynamoException or InvalidDataException or WriterConflictException)
-            {
-                lock (actors) failures[id] = e;
-            }
-            finally
-            {
-                if (repair.NeedsNewGeneration) needsNewGeneration = true;
-            }
-        }
+        // A dry run throws its refusal before any id has changed.
+        if (snapshots.MayRefuse && !options.DryRun)
+            await RepairAllAsync(ids, snapshots, isDryRun: true, cancellation).ConfigureAwait(false);
+        return await RepairAllAsync(ids, snapshots, options.DryRun, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -92,57 +60,52 @@ public sealed class DynamoJournalAdmin
     public Task RetireOrderAsync(CancellationToken cancellation = default) =>
         new EventOrder(_backend.Records).RetireAsync(cancellation);
 
-    private static async Task<long> LatestSnapshotAsync(Backend store, string id)
+    /// <param name="ids">The persistence ids.</param>
+    /// <param name="snapshots">Gives their snapshots.</param>
+    /// <param name="isDryRun">False: a refusal is the failure of its id, because other ids may have changed.</param>
+    /// <param name="cancellation">No further id is begun.</param>
+    private async Task<DynamoRepairReport> RepairAllAsync(
+        SortedSet<string> ids, RepairSnapshots snapshots, bool isDryRun, CancellationToken cancellation)
     {
-        var latest = await store.Snapshots.LoadAsync(id, SnapshotSelectionCriteria.Latest).ConfigureAwait(false);
-        return latest?.Name.SequenceNr ?? 0;
-    }
-
-    private Func<string, Task<long>> SnapshotNumbersIn(string? namedPluginId)
-    {
-        var config = _system.Settings.Config;
-        var pluginId = namedPluginId ?? config.GetString("akka.persistence.snapshot-store.plugin", "") ?? "";
-        var plugin = pluginId.Length > 0 && config.HasPath(pluginId) ? config.GetConfig(pluginId) : Config.Empty;
-        if (Type.GetType(plugin.GetString("class", "") ?? "") != typeof(DynamoSnapshotStore))
+        List<DynamoRepairedActor> actors = [];
+        SortedDictionary<string, Exception> failures = new(StringComparer.Ordinal);
+        var needsNewGeneration = false;
+        try
         {
-            throw new ConfigurationException(
-                $"the repair cannot read the snapshot store '{pluginId}': set {nameof(DynamoRepairOptions.SnapshotPluginId)}, "
-                + $"or give the number of each id's latest snapshot in {nameof(DynamoRepairOptions.SnapshotSequenceNrOf)}");
+            await Concurrently.ForEachAsync(ids, IdsAtOnce, RepairOneAsync, cancellation).ConfigureAwait(false);
         }
-        var store = Backends.Of(_system).NamedIn(plugin);
-        if (namedPluginId is not null) return id => LatestSnapshotAsync(store, id);
-
-        // Every configuration has the package's own section, whether or not the application has set it up.
-        var others = SnapshotStoreSections.In(config)
-            .FindAll(other => other.PluginId != pluginId && other.PluginId != DynamoPersistence.SnapshotStoreId);
-        return id => AgreedSnapshotAsync(store, pluginId, others, id);
-    }
-
-    // An actor may use any store. Where two disagree, neither number is the safe one: the higher may be stale.
-    private async Task<long> AgreedSnapshotAsync(
-        Backend defaultStore, string pluginId, List<(string PluginId, Config Section)> others, string id)
-    {
-        var inDefault = await LatestSnapshotAsync(defaultStore, id).ConfigureAwait(false);
-        var inOwn = await NumberInAsync(_backend).ConfigureAwait(false);
-        if (inOwn != inDefault) throw Disagreement($"the journal's bucket {_backend.Settings.Bucket}", inOwn);
-        foreach (var (otherId, section) in others)
+        finally
         {
-            var inOther = await NumberInAsync(Backends.Of(_system).NamedIn(section)).ConfigureAwait(false);
-            // The store of another journal's actors has no snapshot of this id.
-            if (inOther != 0 && inOther != inDefault) throw Disagreement($"the store '{otherId}'", inOther);
+            if (needsNewGeneration) await new EventOrder(_backend.Records).RequestGenerationAsync().ConfigureAwait(false);
         }
-        return inDefault;
+        return new(isDryRun, [.. actors.OrderBy(actor => actor.PersistenceId, StringComparer.Ordinal)], failures);
 
-        Task<long> NumberInAsync(Backend store) =>
-            store == defaultStore ? Task.FromResult(inDefault) : LatestSnapshotAsync(store, id);
-
-        ConfigurationException Disagreement(string place, long number) => new(
-            $"the repair cannot tell which snapshot '{id}' recovers from: the default store '{pluginId}' has "
-            + $"{Describe(inDefault)}, and {place} has {Describe(number)}. "
-            + $"Set {nameof(DynamoRepairOptions.SnapshotPluginId)} to this actor's snapshot store, and also "
-            + $"{nameof(DynamoRepairOptions.PersistenceId)} unless all actors of the journal use that store");
-
-        static string Describe(long number) => number == 0 ? "none" : $"number {number}";
+        async Task RepairOneAsync(string id)
+        {
+            var repair = new LogRepair(_backend.LogOf(id), () => snapshots.LatestOf(id));
+            try
+            {
+                var plan = await (isDryRun ? repair.PlanAsync() : repair.RunAsync()).ConfigureAwait(false);
+                if (plan.Missing.Length == 0) return;
+                var actor = new DynamoRepairedActor(
+                    id, plan.KeptTo, plan.Highest, [.. plan.Missing.Select(range => (range.First, range.Last))]);
+                // The log keeps the loss on record, even if the caller never gets the report.
+                if (!isDryRun) _backend.Records.Warn($"repaired: {actor}");
+                lock (actors) actors.Add(actor);
+            }
+            catch (Exception e) when (e is DynamoException or InvalidDataException or WriterConflictException)
+            {
+                lock (actors) failures[id] = e;
+            }
+            catch (ConfigurationException e) when (snapshots.MayRefuse && !isDryRun)
+            {
+                lock (actors) failures[id] = e;
+            }
+            finally
+            {
+                if (repair.NeedsNewGeneration) needsNewGeneration = true;
+            }
+        }
     }
 
     // A lost site may have taken either an id's entry or its head with it, so both are looked for.
