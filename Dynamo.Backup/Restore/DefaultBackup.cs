@@ -1,4 +1,5 @@
 using Dynamo.Backup.Format;
+using Dynamo.Client;
 using Dynamo.Core.Backup;
 using NamedBackup = (string Name, Dynamo.Backup.Format.Manifest Backup);
 

@@ -49,7 +49,7 @@ internal static class ExportCommand
             if (exporter.Missing.Failure is { } failure)
             {
                 var place = path == "-" ? "" : $" in {written}";
-                throw new FailedException($"the export is incomplete, with {exporter.Exported} keys{place}: {failure.Message}");
+                throw new FailedException($"the export is incomplete, with {Plural.Keys(exporter.Exported)}{place}: {failure.Message}");
             }
             // Standard output may carry the data.
             await (path != "-" && bulk.IsJson(parsed) ? Console.Out : Console.Error).WriteLineAsync(bulk.IsJson(parsed)

@@ -120,6 +120,6 @@ public sealed partial class DynamoAdmin
         var audit = new AuditedCommand(_nodes, contact, $"drop-bucket {bucket}", timeout, cancellation);
         await audit.StartAsync(cluster.State, bucket).ConfigureAwait(false);
         var dropping = SuspendingIndexesAsync(contact, cluster, client, bucket, drop.RunAsync, timeout, cancellation);
-        return await audit.FinishAsync(dropping, _ => $"{deleted} keys").ConfigureAwait(false);
+        return await audit.FinishAsync(dropping, _ => Plural.Keys(deleted)).ConfigureAwait(false);
     }
 }

@@ -80,7 +80,7 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
         var cause = store.WhyBlocked ?? store.WhyFilling
             ?? (!store.State.FeedOf(definition.Bucket).IsOn ? FeedStart.NoFeed(definition.Bucket).Message
             : saved?.Fill < store.Fill ? $"its bucket was filled from elsewhere, and it has not caught up: {definition.HowToBuild}"
-            : saved is not null ? $"its build has read {saved.KeysRead} keys so far"
+            : saved is not null ? $"its build has read {Plural.Keys(saved.KeysRead ?? 0)} so far"
             : stored.IsFound
                 ? $"its entries were dropped or are from another cluster, and no rebuild has begun: {definition.HowToBuild}"
             : $"it is new or was dropped, and no build has begun: {definition.HowToBuild}");

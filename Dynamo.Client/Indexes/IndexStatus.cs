@@ -11,7 +11,7 @@ public sealed record IndexStatus(IndexState State, long KeysRead, TimeSpan? Lag)
     /// <summary>The status in words.</summary>
     public override string ToString() => State switch
     {
-        IndexState.Building => $"building, {KeysRead} keys read",
+        IndexState.Building => $"building, {Plural.Keys(KeysRead)} read",
         IndexState.Behind => Lag is { } lag ? $"behind by {lag.TotalSeconds:0}s" : "behind",
         _ => "current",
     };

@@ -17,7 +17,7 @@ public sealed class AuditTests : IDisposable
         ("bucket shop --protected on", "bucket shop (protected=on): done"),
         ("drop-bucket shop --yes", "drop-bucket shop: refused: bucket shop is protected"),
         ("bucket shop --protected off", "bucket shop (protected=off): done"),
-        ("drop-bucket shop --yes", "drop-bucket shop: done, 1 keys"),
+        ("drop-bucket shop --yes", "drop-bucket shop: done, 1 key"),
         ("restore saved --bucket shop", "restore 2"),
         ("index shop city --path city", "bucket shop (index:city=city): done"),
         ("drop-index shop city", "bucket shop (index:city=off): done"),

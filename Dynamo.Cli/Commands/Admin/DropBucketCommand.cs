@@ -29,7 +29,7 @@ internal static class DropBucketCommand
             var (deleted, unreached) = await DropAsync(call, name);
             UnreachedNodes.Warn(unreached, "hints there may bring keys back, so run the command again when all nodes are up");
             if (call.IsJson) PrintJson(deleted, unreached, sites);
-            else await Console.Out.WriteLineAsync($"deleted {deleted} keys of the bucket '{TerminalText.Line(name)}'");
+            else await Console.Out.WriteLineAsync($"deleted {Plural.Keys(deleted)} of the bucket '{TerminalText.Line(name)}'");
             return ExitCodes.Done;
         });
     }
@@ -66,13 +66,13 @@ internal static class DropBucketCommand
         }
         catch (DynamoException e) when (e is not DynamoBadRequestException || deleted > 0)
         {
-            throw new FailedException($"stopped after {deleted} keys; run the command again to go on: {e.Message}");
+            throw new FailedException($"stopped after {Plural.Keys(deleted)}; run the command again to go on: {e.Message}");
         }
 
         void Count()
         {
             if (Interlocked.Increment(ref deleted) is var count && count % ProgressKeys == 0)
-                Console.Error.WriteLine($"dynamo: {count} keys deleted so far");
+                Console.Error.WriteLine($"dynamo: {Plural.Keys(count)} deleted so far");
         }
     }
 }

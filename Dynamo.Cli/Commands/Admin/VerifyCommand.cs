@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
+using Dynamo.Client;
 using Dynamo.Client.Admin;
 
 namespace Dynamo.Cli.Commands.Admin;
@@ -23,7 +24,7 @@ internal static class VerifyCommand
             Console.Out.WriteLine($"differs: {difference.Key} (partition {difference.Partition}): {string.Join(", ", difference.Holders.Select(h => h.Value == 0 ? $"{h.Key} has nothing" : $"{h.Key} has {h.Value:x16}"))}");
         if (result.Differing > result.Differences.Count) Console.Out.WriteLine($"… and {result.Differing - result.Differences.Count} more");
         if (result.Silent.Count > 0) Console.Out.WriteLine($"no answer from {string.Join(", ", result.Silent)}: their data is not compared");
-        Console.Out.WriteLine($"{result.Keys} keys compared, {result.Differing} differ, {result.Hints} hints pending");
+        Console.Out.WriteLine($"{Plural.Keys(result.Keys)} compared, {result.Differing} differ, {result.Hints} hints pending");
     }
 
     private static void PrintJson(Verification result) => JsonLine.Print(json =>

@@ -1,6 +1,6 @@
-namespace Dynamo.Backup.Restore;
+namespace Dynamo.Client;
 
-/// <summary>A number with its noun, for the messages of a restore.</summary>
+/// <summary>A number with its noun, for messages.</summary>
 internal static class Plural
 {
     public static string Keys(long count) => Of(count, "key", "keys");
