@@ -13,6 +13,8 @@ internal static class ClientSystem
     /// <exception cref="ArgumentException">The hostname is none, or the certificate of <see cref="DynamoClientOptions.Tls"/> cannot be read.</exception>
     public static ActorSystem Create(DynamoClientOptions options)
     {
+        // The system's threads and timers would keep the caller's AsyncLocal values, and log under its trace.
+        using var noContext = ExecutionContext.SuppressFlow();
         try
         {
             return ActorSystem.Create(NewName(), ConfigOf(options));

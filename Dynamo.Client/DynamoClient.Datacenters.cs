@@ -32,14 +32,15 @@ public sealed partial class DynamoClient
     private async Task<T> AskAcrossSitesAsync<T>(
         ResultForm<T> form, ClientRequest request, DatacenterWait wait, TimeSpan timeout, CancellationToken cancellation)
     {
-        var deadline = Now + timeout;
         var site = Site is { Directory: not null } ready
-            ? ready : await AwaitSiteAsync(deadline, cancellation).ConfigureAwait(false);
+            ? ready : await AwaitSiteAsync(Now + timeout, cancellation).ConfigureAwait(false);
         if (site is null) return form.OrThrow(DynamoUnavailableException.NoAnswer(_options.AllContacts(), timeout));
         if (wait != DatacenterWait.None && Linking.WhyTooOld(site.Directory!.ClusterName, site.Directory.State) is { } reason)
             return form.OrThrow(DynamoBadRequestException.Of(new(reason, "wait-for") { Code = FailureCodes.Unsupported }));
 
-        var reply = await AskSiteAsync(site, request, deadline - Now, cancellation).ConfigureAwait(false);
+        // With only the time that the wait has left, the request could fail in a healthy site, and count against it.
+        var deadline = Now + timeout;
+        var reply = await AskSiteAsync(site, request, timeout, cancellation).ConfigureAwait(false);
         if (MayRepeatElsewhere(reply.Error) && Site is { } next && next != site)
         {
             (site, deadline) = (next, Now + timeout);
@@ -94,6 +95,7 @@ public sealed partial class DynamoClient
         while (Now < deadline && !_isDisposed)
         {
             if (Site is { Directory: not null } site) return site;
+            foreach (var unconnected in _proxyProps.Keys) RestartIfTerminated(unconnected);
             await PauseAsync(ConnectionPoll, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
         }

@@ -165,6 +165,11 @@ public sealed partial class DynamoClient
         }
     }
 
-    private FeedMembers MembersOf(CompletionQueue? site, CancellationToken stop, object? party = null) =>
-        new(_system, site ?? _completions, _options, _feedGates, stop) { Party = party };
+    private FeedMembers MembersOf(CompletionQueue? site, CancellationToken stop, object? party = null)
+    {
+        site ??= _completions;
+        // Only a running proxy refreshes the directory.
+        RestartIfTerminated(site);
+        return new(_system, site, _options, _feedGates, stop) { Party = party };
+    }
 }

@@ -36,7 +36,10 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     private readonly DynamoClientOptions _options;
     private readonly ActorSystem _system;
     private readonly bool _ownsSystem;
+
+    // After the constructor, it changes only under its own lock, and not once the client is disposed.
     private readonly List<IActorRef> _actors = [];
+    private readonly Dictionary<CompletionQueue, Props> _proxyProps = [];
     private readonly CancellationTokenSource _closing = new();
     private readonly Random _random;
     private readonly CompletionQueue _completions;
@@ -45,6 +48,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
 
     private DynamoClient(DynamoClientOptions options, ActorSystem system, bool ownsSystem, Random random)
     {
+        // The client outlives the request that creates it, and must not keep that request's AsyncLocal values.
+        using var noContext = ExecutionContext.SuppressFlow();
         _options = options;
         _system = system;
         _ownsSystem = ownsSystem;
@@ -200,8 +205,11 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     /// <summary>Closes the client. Requests in flight fail as unanswered.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (_isDisposed) return;
-        _isDisposed = true;
+        lock (_actors)
+        {
+            if (_isDisposed) return;
+            _isDisposed = true;
+        }
         await _closing.CancelAsync().ConfigureAwait(false);
         // Queued behind all earlier calls, so that the proxy knows of every call that it must fail.
         if (!_ownsSystem)
@@ -242,9 +250,30 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         var isWatched = inline is null && !options.NeverBlocks
             && _system.Scheduler is HashedWheelTimerScheduler or Remoting.TicklessScheduler;
         var completions = new CompletionQueue(_system.Dispatchers.DefaultGlobalDispatcher, inline, isWatched ? Watchdog.Watch : null);
-        _actors.Add(_system.ActorOf(ClientProxy.Props(options, new Random(_random.Next()), completions)));
+        _proxyProps[completions] = ClientProxy.Props(options, new Random(_random.Next()), completions);
+        _actors.Add(_system.ActorOf(_proxyProps[completions]));
         completions.Attach(_actors[^1]);
         return completions;
+    }
+
+    // Akka stops an actor for good if its restart fails, as in a full heap. A watcher could fail for the same reason.
+    private void RestartIfTerminated(CompletionQueue site)
+    {
+        if (!site.IsProxyTerminated) return;
+        lock (_actors)
+        {
+            if (_isDisposed || !site.IsProxyTerminated) return;
+            try
+            {
+                _actors.Add(_system.ActorOf(_proxyProps[site]));
+                site.Reattach(_actors[^1]);
+            }
+            catch (InvalidOperationException)
+            {
+                // The actor system has terminated, so the calls must fail.
+                site.Close();
+            }
+        }
     }
 
     private Task<T> ReadAsync<T>(
@@ -350,6 +379,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     private Task<T> SubmitAsync<T>(
         CompletionQueue site, ResultForm<T> form, ClientRequest request, TimeSpan timeout, CancellationToken cancellation)
     {
+        RestartIfTerminated(site);
         var measured = MeasuredRequest.Begin(request);
         var call = new Call<T>(measured?.Marked(request) ?? request, form, _options, timeout, Now, cancellation);
         site.Submit(call);

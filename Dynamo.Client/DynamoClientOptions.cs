@@ -33,6 +33,10 @@ public sealed record DynamoClientOptions
     public IReadOnlyList<string> Failover { get; init; } = [];
 
     /// <summary>Time limit for a request, including attempts at other nodes. More than 0, at most 1 h.</summary>
+    /// <remarks>
+    /// With <see cref="Failover"/> or <see cref="RequestSettings.WaitFor"/>, the wait for the client's first connection
+    /// has a limit of its own, of the same length.
+    /// </remarks>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>
@@ -126,7 +130,9 @@ public sealed record DynamoClientOptions
         Require(RefreshInterval > TimeSpan.Zero, nameof(RefreshInterval), "must be more than 0", RefreshInterval);
         Require(FailoverContacts().All(site => !site.IsEmpty && !site.Any(Contacts.Contains)), nameof(Failover),
             "needs contacts of another data centre in each entry", string.Join(", ", Failover));
-        return this;
+        // No request lasts longer, and TimeSpan.MaxValue would overflow the deadlines that are computed from this.
+        return AttemptTimeout > DynamoClient.LongestTimeout
+            ? this with { AttemptTimeout = DynamoClient.LongestTimeout } : this;
 
         static void Require(bool isInRange, string option, string range, object value)
         {

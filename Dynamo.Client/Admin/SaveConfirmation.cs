@@ -13,7 +13,7 @@ internal sealed class SaveConfirmation(
     // The contact's own save nearly always suffices, and spares the other nodes a synced write.
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
-    private readonly TimeSpan _deadline = nodes.Now + timeout;
+    private readonly TimeSpan _began = nodes.Now;
 
     /// <summary>The change concerns links, which a directory that is too large for one message lacks.</summary>
     public bool ReadsLinks { get; init; }
@@ -68,7 +68,7 @@ internal sealed class SaveConfirmation(
             {
                 var state = await nodes.StateOfAsync(member, new SavedDirectoryRequest(), ReadsLinks, timeout, stop).ConfigureAwait(false);
                 if (change.IsIn(state)) return state;
-                if (nodes.Now >= _deadline) return null;
+                if (nodes.Now - _began >= timeout) return null;
                 if (member.Id != here.Node) nodes.Introduce(here.State.Members[here.Node].Address, member.Address);
             }
         }

@@ -49,12 +49,22 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
     /// <summary>Continuations run on the real thread pool, and may block.</summary>
     public bool MayBlock => watch is not null;
 
+    public bool IsProxyTerminated => _proxy is ActorRefWithCell { Underlying.IsTerminated: true };
+
     public bool HasBacklog => !_ended.IsEmpty;
 
     /// <summary>Call before blocking. If this thread is a worker, other threads take over at once.</summary>
     public static void NoteBlockedThread() => t_worker?.Queue.TakeOver(isBlocked: true);
 
     public void Attach(IActorRef proxy) => _proxy = proxy;
+
+    /// <summary>Replaces a proxy that has terminated. The new one also gets the calls that the former has left.</summary>
+    public void Reattach(IActorRef proxy)
+    {
+        Open();
+        Attach(proxy);
+        proxy.Tell(CallsSubmitted.Instance, ActorRefs.NoSender);
+    }
 
     /// <summary>Gives the proxy a directory that it has not asked for.</summary>
     public void Offer(ClusterDirectory directory) => _proxy.Tell(directory);

@@ -61,6 +61,9 @@ internal static class Failures
         CallFailure.Refused => new DynamoUnavailableException(end.Refusal!),
         CallFailure.NobodyKnown => DynamoUnavailableException.NoAnswer(options.Contacts, call.Timeout),
         CallFailure.NoRing => new DynamoUnavailableException("the cluster has no ring yet"),
+        _ when call.Route.Tried.IsEmpty => new DynamoUnavailableException(
+            $"no node could take this request within {call.Timeout.TotalSeconds:0.###}s: it had no effect")
+        { IsTimeout = true },
         _ => new DynamoUnavailableException($"no answer from {string.Join(", ", call.Route.Tried)} within {call.Timeout.TotalSeconds:0.###}s{call.Doubt}") { IsTimeout = true, MayHaveTakenEffect = call.MayHaveTakenEffect },
     };
 }

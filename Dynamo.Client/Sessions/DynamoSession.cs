@@ -45,12 +45,12 @@ public sealed class DynamoSession
         // Refuses one key too many before anything is sent.
         ContextOf(key);
         var limit = settings?.Timeout ?? (_client as DynamoClient)?.Timeout ?? new DynamoClientOptions().Timeout;
-        var deadline = Now + limit;
+        var began = Now;
         var got = await _client.GetAsync(key, settings, cancellation).ConfigureAwait(false);
         for (var pause = FirstPause; !TrySee(key, got); pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
         {
             await _clock.PauseAsync(pause, cancellation).ConfigureAwait(false);
-            got = await GetAgainAsync(key, settings, deadline - Now, cancellation).ConfigureAwait(false)
+            got = await GetAgainAsync(key, settings, limit - (Now - began), cancellation).ConfigureAwait(false)
                 ?? throw new DynamoStaleException(key, limit);
         }
         return got;

@@ -1,3 +1,7 @@
+using Dynamo.Client.Proxy;
+using Dynamo.Client.Sessions;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Calls;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 using Dynamo.Tests.Support;
@@ -31,6 +35,33 @@ public sealed class ClientEndsTests(Peers peers) : ClientTest(peers)
         await using var dynamo = await ConnectAsync();
         await Assert.ThrowsAsync<DynamoBadRequestException>(() => dynamo.GetAsync("cart", new RequestSettings(Timeout: TimeSpan.MaxValue)));
         await Assert.ThrowsAsync<DynamoBadRequestException>(() => dynamo.GetAsync("cart", new RequestSettings(Timeout: TimeSpan.Zero)));
+    }
+
+    [Fact]
+    public async Task A_session_refuses_the_largest_timeout_as_the_client_does()
+    {
+        await using var dynamo = await ConnectAsync();
+        var endless = new RequestSettings(Timeout: TimeSpan.MaxValue);
+        await Assert.ThrowsAsync<DynamoBadRequestException>(() => dynamo.Session().GetAsync("cart", endless));
+    }
+
+    [Fact]
+    public async Task A_client_with_the_largest_attempt_timeout_serves()
+    {
+        await using var dynamo = await ConnectAloneAsync(o => o with { AttemptTimeout = TimeSpan.MaxValue });
+        Assert.True((await dynamo.GetAsync("cart")).IsFound);
+    }
+
+    [Fact]
+    public void The_timeout_of_a_request_that_went_to_no_node_says_so()
+    {
+        var options = new DynamoClientOptions();
+        var get = new GetRequest(0, StorageKey.Of("cart"), QuorumOverrides.None, 0);
+        var call = new Call<GetResult>(get, ResultForm.Get, options, options.Timeout, made: TimeSpan.Zero);
+
+        var error = Failures.Of(new CallStep.GiveUp(CallFailure.NoAnswer), call, options);
+
+        Assert.Equal(("timeout", "no node could take this request within 3s: it had no effect"), (error.Code, error.Message));
     }
 
     [Theory]
