@@ -3,11 +3,14 @@ using Akka.Configuration;
 namespace Dynamo.Client;
 
 /// <summary>TLS between a client and the nodes; they must have it too. docs/operate/security.md says how to make the files.</summary>
-/// <param name="Certificate">PKCS#12 file with the client's certificate and private key. Its organizational unit is <c>client</c> or <c>admin</c>.</param>
-/// <param name="Password">Of that file; empty: none.</param>
+/// <param name="Certificate">PKCS#12 or PEM file with the client's certificate. Its organizational unit is <c>client</c> or <c>admin</c>.</param>
+/// <param name="Password">Of that file or of the key; empty: none.</param>
 /// <param name="Authorities">PEM file with the authorities whose nodes are trusted; empty: those of the operating system.</param>
 public sealed record DynamoTls(string Certificate, string Password = "", string Authorities = "")
 {
+    /// <summary>PEM file with the private key; empty: the file <see cref="Certificate"/> has the key.</summary>
+    public string Key { get; init; } = "";
+
     /// <summary>Does not show the password.</summary>
     public override string ToString() => $"TLS with {Certificate}";
 
@@ -18,7 +21,7 @@ public sealed record DynamoTls(string Certificate, string Password = "", string 
         akka.remote.dot-netty.tcp {
           enable-ssl = on
           ssl {
-            certificate { path = {{Quoted(Certificate)}}, password = {{Quoted(Password)}} }
+            certificate { path = {{Quoted(Certificate)}}, key = {{Quoted(Key)}}, password = {{Quoted(Password)}} }
             authorities = {{Quoted(Authorities)}}
           }
         }

@@ -26,6 +26,7 @@ internal static class OptionsParser
             ["MaxInFlight"] = (o, text) => o with { MaxInFlight = Value<int>(text, "a whole number") },
             ["Hostname"] = (o, text) => o with { Hostname = text },
             ["Tls:Certificate"] = (o, text) => o with { Tls = (o.Tls ?? NoTls) with { Certificate = text } },
+            ["Tls:Key"] = (o, text) => o with { Tls = (o.Tls ?? NoTls) with { Key = text } },
             ["Tls:Password"] = (o, text) => o with { Tls = (o.Tls ?? NoTls) with { Password = text } },
             ["Tls:Authorities"] = (o, text) => o with { Tls = (o.Tls ?? NoTls) with { Authorities = text } },
         };

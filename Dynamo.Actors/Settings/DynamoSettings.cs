@@ -71,8 +71,12 @@ public sealed record BackgroundSettings(TimeSpan TargetLatency, WorkLimits Work)
 /// <param name="Hostname">An IP address.</param>
 /// <param name="Port">0: the system chooses one.</param>
 /// <param name="Tokens">A file; empty: nobody is asked for a token.</param>
-/// <param name="Certificate">A PKCS#12 file; empty: plain HTTP.</param>
-public sealed record HttpSettings(bool IsEnabled, string Hostname, int Port, int MaxConnections, string Tokens, string Certificate, string CertificatePassword);
+/// <param name="Certificate">A PKCS#12 or PEM file; empty: plain HTTP.</param>
+public sealed record HttpSettings(bool IsEnabled, string Hostname, int Port, int MaxConnections, string Tokens, string Certificate, string CertificatePassword)
+{
+    /// <summary>A PEM file; empty: the certificate's file has the key.</summary>
+    public string CertificateKey { get; init; } = "";
+}
 
 /// <param name="OtlpEndpoint">Null: metrics and traces are sent nowhere.</param>
 /// <param name="IsOtlpOverHttp">Protobuf over HTTP; otherwise gRPC.</param>
@@ -306,7 +310,10 @@ public sealed partial record DynamoSettings(
         http.NumberOrAuto("max-connections", 1, 1_000_000) ?? sizing.Connections,
         http.Text("tokens"),
         http.Section("certificate").Text("path"),
-        http.Section("certificate").Text("password"));
+        http.Section("certificate").Text("password"))
+    {
+        CertificateKey = http.Section("certificate").Text("key"),
+    };
 
     private static TelemetrySettings ReadTelemetry(SettingsReader telemetry) => new(
         telemetry.Text("otlp-endpoint") is { Length: > 0 } given ? ReadUrl(telemetry, given) : null,

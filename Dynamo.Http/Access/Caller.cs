@@ -5,11 +5,11 @@ using Microsoft.AspNetCore.Http;
 namespace Dynamo.Http.Access;
 
 /// <summary>The holder of a request's token.</summary>
-internal sealed class Caller(Token token) : IParty
+internal sealed class Caller(AccessToken token) : IParty
 {
     public string Name => token.Credential;
 
-    public Token Token => token;
+    public AccessToken Token => token;
 
     /// <summary>Null: the caller was not confined when the request began.</summary>
     public Rights? Rights { get; set; }

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using Akka.Configuration;
 using Dynamo.Actors.Settings;
+using Dynamo.Core.Access;
 using Dynamo.Remoting;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -18,11 +19,14 @@ internal sealed partial class Door
     /// <exception cref="ConfigurationException">A file cannot be read.</exception>
     public Door(HttpSettings http, ILogger<Door> logger)
     {
-        var tokens = Read(http.Tokens, "dynamo.http.tokens", logger,
-            file => TokenList.Parse(file.ToText().Split(["\r\n", "\n", "\r"], StringSplitOptions.None)));
+        var tokens = Read(http.Tokens, "dynamo.http.tokens", logger, failed => new ReloadedFile<TokenList>(
+            http.Tokens, file => TokenList.Parse(TokenList.LinesOf(file.ToText())), failed));
         Tokens = tokens is null ? null : () => tokens.Value;
-        _certificate = Read(http.Certificate, "dynamo.http.certificate", logger,
-            file => CertificateChain.Load(file.Bytes, http.CertificatePassword));
+        if (http is { Certificate: "", CertificateKey: not "" })
+            throw new ConfigurationException("dynamo.http.certificate.key is set: also set dynamo.http.certificate.path");
+        _certificate = Read(http.Certificate, "dynamo.http.certificate", logger, failed => CertificateChain.Watch(
+            http.Certificate, http.CertificateKey,
+            (file, key) => CertificateChain.Load(file, key, http.CertificatePassword), failed));
     }
 
     /// <summary>Null: nobody is asked for one.</summary>
@@ -40,12 +44,13 @@ internal sealed partial class Door
         });
     }
 
-    private static ReloadedFile<T>? Read<T>(string path, string setting, ILogger logger, Func<FileContent, T> read)
+    private static ReloadedFile<T>? Read<T>(
+        string path, string setting, ILogger logger, Func<Action<Exception>, ReloadedFile<T>> watch)
     {
         if (path.Length == 0) return null;
         try
         {
-            return new ReloadedFile<T>(path, read, e => Stale(logger, setting, e.Message));
+            return watch(e => Stale(logger, setting, e.Message));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or FormatException)
         {

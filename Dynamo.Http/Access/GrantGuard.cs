@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Dynamo.Actors.Access;
+using Dynamo.Core.Access;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Errors;
 using Dynamo.Http.Requests;

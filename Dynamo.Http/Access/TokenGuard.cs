@@ -1,4 +1,5 @@
 using System.Text;
+using Dynamo.Core.Access;
 using Dynamo.Http.Errors;
 using Dynamo.Http.Requests;
 using Microsoft.AspNetCore.Http;

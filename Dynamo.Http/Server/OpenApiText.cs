@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Dynamo.Core.Access;
 using Dynamo.Http.Access;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;

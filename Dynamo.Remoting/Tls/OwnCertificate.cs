@@ -6,7 +6,7 @@ using Akka.Event;
 
 namespace Dynamo.Remoting;
 
-/// <summary>The certificate that <c>ssl.certificate</c> names: a PKCS#12 file, which may be replaced while the node runs, or one of the machine's store.</summary>
+/// <summary>The certificate that <c>ssl.certificate</c> names: a PKCS#12 or PEM file, which may be replaced while the node runs, or one of the machine's store.</summary>
 internal static class OwnCertificate
 {
     /// <returns>The certificate with its private key, as it is at that moment.</returns>
@@ -22,11 +22,12 @@ internal static class OwnCertificate
                 var found = Usable(CertificateChain.Of(FromStore(config)), isChecked);
                 return () => found;
             }
-            if (string.IsNullOrWhiteSpace(path)) throw new ConfigurationException("ssl.certificate.path is empty, must name a PKCS#12 file (enable-ssl is on)");
+            if (string.IsNullOrWhiteSpace(path)) throw new ConfigurationException("ssl.certificate.path is empty, must name a PKCS#12 or PEM file (enable-ssl is on)");
             var flags = config.GetStringList("certificate.flags", []).Aggregate(X509KeyStorageFlags.DefaultKeySet, (all, flag) => all | Flag(flag));
             var password = config.GetString("certificate.password", null);
-            var file = new ReloadedFile<SslStreamCertificateContext>(
-                path, content => Usable(CertificateChain.Load(content.Bytes, password, flags), isChecked),
+            var file = CertificateChain.Watch(
+                path, config.GetString("certificate.key", ""),
+                (content, key) => Usable(CertificateChain.Load(content, key, password, flags), isChecked),
                 e => log.Error("ssl.certificate was changed and cannot be used; keeping the previous one: {0}", e.Message));
             return () => file.Value;
         }

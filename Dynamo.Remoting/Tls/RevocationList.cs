@@ -7,7 +7,7 @@ namespace Dynamo.Remoting;
 /// <summary>The certificates that authorities have revoked: a PEM file with one or more CRLs.</summary>
 internal sealed class RevocationList
 {
-    private const string Label = "X509 CRL";
+    public const string Label = "X509 CRL";
 
     // Signatures by RSA, then those by elliptic curves.
     private static readonly Dictionary<string, HashAlgorithmName> Hashes = new(StringComparer.Ordinal)
@@ -33,7 +33,8 @@ internal sealed class RevocationList
     {
         try
         {
-            var lists = ListsIn(file.ToText());
+            var lists = Pem.BlocksIn(file, Label);
+            if (lists.Count == 0) throw new CryptographicException($"there is no '{Label}'");
             if (authorities is not null && lists.Find(list => SignerOf(list, authorities) is null) is { } foreign)
                 throw new CryptographicException(
                     $"no authority of ssl.authorities has signed {file.Path} (the list of {IssuerOf(foreign)})");
@@ -63,6 +64,9 @@ internal sealed class RevocationList
         }
     }
 
+    /// <param name="signed">A list or a certificate. Both have the same outer structure.</param>
+    public static bool IsSignedBy(byte[] signed, X509Certificate2 authority) => SignerOf(signed, [authority]) is not null;
+
     // RFC 5280, section 5.1: TBSCertList begins with an optional version, the algorithm and the issuer.
     private static string IssuerOf(byte[] list)
     {
@@ -81,19 +85,6 @@ internal sealed class RevocationList
         var signature = fields.ReadBitString(out _);
         return Hashes.TryGetValue(algorithm, out var hash) ? authorities.FirstOrDefault(authority => HasSigned(authority, signed.Span, signature, hash))
             : throw new CryptographicException($"unsupported signature algorithm {algorithm}");
-    }
-
-    private static List<byte[]> ListsIn(ReadOnlySpan<char> text)
-    {
-        var (lists, begun) = (new List<byte[]>(), text.Count($"-----BEGIN {Label}"));
-        while (PemEncoding.TryFind(text, out var found))
-        {
-            if (text[found.Label] is Label) lists.Add(Convert.FromBase64String(text[found.Base64Data].ToString()));
-            text = text[found.Location.End..];
-        }
-        // TryFind skips malformed blocks, which would drop their revocations silently.
-        if (lists.Count < begun) throw new CryptographicException($"an '{Label}' block is truncated or malformed");
-        return lists.Count > 0 ? lists : throw new CryptographicException($"there is no '{Label}'");
     }
 
     private static bool HasSigned(X509Certificate2 authority, ReadOnlySpan<byte> signed, byte[] signature, HashAlgorithmName hash)

@@ -115,10 +115,11 @@ internal sealed record TlsSettings(
             ? $"{reason}. To link another data centre, add its authority to ssl.link-authorities" : reason;
     }
 
-    private static bool IsOfNode(X509Certificate2 certificate) =>
-        UnitOf(certificate) is var unit && (unit == "node" || unit.StartsWith(NodeOfSite, StringComparison.Ordinal));
+    private static bool IsOfNode(X509Certificate2 certificate) => IsNodeUnit(UnitOf(certificate));
 
-    private static string UnitOf(X509Certificate2 certificate) =>
+    public static bool IsNodeUnit(string unit) => unit == "node" || unit.StartsWith(NodeOfSite, StringComparison.Ordinal);
+
+    public static string UnitOf(X509Certificate2 certificate) =>
         certificate.SubjectName.EnumerateRelativeDistinguishedNames()
             .Where(name => !name.HasMultipleElements && name.GetSingleElementType().Value == OrganizationalUnit).Select(name => name.GetSingleElementValue()).FirstOrDefault() ?? "";
 

@@ -65,7 +65,11 @@ public sealed class SocketTransport : Transport
         return config.IsOn($"{ssl}.use-roles") && config.IsOn($"{ssl}.require-mutual-authentication", usual: true)
             ? $"{ssl}.use-roles"
             : Array.Find(
-                [$"{ssl}.authorities", $"{ssl}.link-authorities", $"{ssl}.client-authorities", $"{ssl}.revoked"], key => config.GetString(key, "") is { Length: > 0 });
+                [
+                    $"{ssl}.authorities", $"{ssl}.link-authorities", $"{ssl}.client-authorities", $"{ssl}.revoked",
+                    $"{ssl}.certificate.key",
+                ],
+                key => config.GetString(key, "") is { Length: > 0 });
     }
 
     /// <summary><c>tcp</c>, and <c>ssl.tcp</c> with <c>enable-ssl</c>: as in DotNetty's transport, since a node must be known by one address.</summary>

@@ -23,6 +23,11 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
+    public void A_key_file_reaches_the_transport() => Assert.Equal(
+        "tls.key",
+        DynamoClientOptions.Parse("a:1;Tls:Certificate=tls.crt;Tls:Key=tls.key").Tls!.Section.GetString("certificate.key"));
+
+    [Fact]
     public void Contacts_in_one_string_replace_the_array() => Assert.Equal(
         ["b:2", "c:3"], DynamoClientOptions.From(Section(":Contacts:0=a:1", ":Contacts=b:2,c:3")).ContactAddresses);
 

@@ -6,6 +6,7 @@ public sealed class StockConfigTests
     [InlineData("require-mutual-authentication = on", "use-roles")]
     [InlineData("use-roles = off, authorities = ca.pem", "authorities")]
     [InlineData("use-roles = off, revoked = crl.pem", "revoked")]
+    [InlineData("use-roles = off, certificate.key = tls.key", "certificate.key")]
     public void A_guard_that_DotNetty_would_ignore_is_refused(string ssl, string setting) => Assert.Contains(
         $"DotNetty ignores akka.remote.dot-netty.tcp.ssl.{setting}",
         Assert.Throws<BadConfigException>(() => Parse(ssl)).Message, StringComparison.Ordinal);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
+using Dynamo.Core.Access;
 using Dynamo.Http.Access;
 using Dynamo.Http.Errors;
 using Microsoft.AspNetCore.Http;

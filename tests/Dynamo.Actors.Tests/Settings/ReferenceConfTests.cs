@@ -92,6 +92,7 @@ public class ReferenceConfTests
         ["http.max-connections"] = "1",
         ["http.tokens"] = "tokens",
         ["http.certificate.path"] = "node.pfx",
+        ["http.certificate.key"] = "node.key",
         ["http.certificate.password"] = "p",
         ["telemetry.otlp-endpoint"] = "\"http://collector:4317\"",
         ["telemetry.otlp-protocol"] = "http",

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Dynamo.Client;
 using Dynamo.Client.DataTypes;
-using Dynamo.Http.Access;
+using Dynamo.Core.Access;
 using Dynamo.Http.Answers;
 using Dynamo.Http.DataTypes;
 using Dynamo.Http.Errors;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
-using Dynamo.Http.Access;
+using Dynamo.Core.Access;
 
-namespace Dynamo.Http.Tests;
+namespace Dynamo.Core.Tests.Access;
 
 public sealed class TokenListTests
 {

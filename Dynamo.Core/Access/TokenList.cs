@@ -1,24 +1,27 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Dynamo.Core.Access;
 
-namespace Dynamo.Http.Access;
+namespace Dynamo.Core.Access;
 
 /// <summary>Who may use HTTP: the lines of the file that <c>dynamo.http.tokens</c> names.</summary>
 internal sealed class TokenList
 {
-    private readonly IReadOnlyList<Token> _all;
+    private TokenList(IReadOnlyList<AccessToken> all) => All = all;
 
-    private TokenList(IReadOnlyList<Token> all) => _all = all;
+    public IReadOnlyList<AccessToken> All { get; }
 
     /// <summary>Whether each token has the role admin, by credential.</summary>
-    public ILookup<string, bool> Admins => _all.ToLookup(token => token.Credential, token => token.Role == AccessRole.Admin);
+    public ILookup<string, bool> Admins => All.ToLookup(token => token.Credential, token => token.Role == AccessRole.Admin);
+
+    public static string[] LinesOf(string text) => text.Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
+
+    public static byte[] HashOf(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
 
     /// <exception cref="FormatException">A line is none; the message names its number and what is wanted.</exception>
     public static TokenList Parse(IEnumerable<string> lines)
     {
-        var all = new List<Token>();
+        var all = new List<AccessToken>();
         var number = 0;
         foreach (var line in lines)
         {
@@ -30,20 +33,20 @@ internal sealed class TokenList
     }
 
     /// <returns>Null: no such token. It may have expired.</returns>
-    public Token? Find(string given)
+    public AccessToken? Find(string given)
     {
         // An unset shell variable puts the hash of the empty string into the file.
         if (given.Length == 0) return null;
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(given));
+        var hash = HashOf(given);
         // All are compared, in the same time: an answer's time tells nothing about the hashes.
-        Token? found = null;
-        foreach (var token in _all)
+        AccessToken? found = null;
+        foreach (var token in All)
             if (CryptographicOperations.FixedTimeEquals(token.Hash, hash)) found = token;
         return found;
     }
 
     // Errors quote no field: a token may have been pasted in its place.
-    private static Token ParseLine(string line, int number)
+    private static AccessToken ParseLine(string line, int number)
     {
         var fields = line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         if (fields is [_, _, _, _, ['#', ..], ..]) fields = fields[..4];
@@ -56,7 +59,7 @@ internal sealed class TokenList
         if (hash.Length != 2 * SHA256.HashSizeInBytes || !hash.All(char.IsAsciiHexDigit))
             throw Error("the hash is not a SHA-256 of 64 hex digits");
         var granted = role == "admin" ? AccessRole.Admin : AccessRole.Client;
-        return new Token(granted, end.Value, name, Convert.FromHexString(hash));
+        return new AccessToken(granted, end.Value, name, Convert.FromHexString(hash));
 
         FormatException Error(string cause) => new($"line {number}: expected 'role expiry name hash', but {cause}");
     }
@@ -71,7 +74,7 @@ internal enum AccessRole
 
 /// <param name="Expiry">From this moment on it is refused.</param>
 /// <param name="Hash">SHA-256 of the token: the file tells it to nobody.</param>
-internal sealed record Token(AccessRole Role, DateTimeOffset Expiry, string Name, byte[] Hash)
+internal sealed record AccessToken(AccessRole Role, DateTimeOffset Expiry, string Name, byte[] Hash)
 {
     public string Credential { get; } = Credentials.OfToken(Name);
 }
