@@ -19,7 +19,8 @@ internal static class CommandTree
             ImportCommand.Create(), ExportCommand.Create(),
             CounterCommand.Create(), SetCommand.Create(), RegisterCommand.Create(), FlagCommand.Create(),
             MapCommand.Create(),
-            ExplainCommand.Create(), AdminCommand.Create(), BenchCommand.Create(), CompletionCommand.Create(),
+            ExplainCommand.Create(), AdminCommand.Create(), CredentialsCommand.Create(), BenchCommand.Create(),
+            CompletionCommand.Create(),
         };
         root.Subcommands.Add(ShellCommand.Create(root));
         return root;

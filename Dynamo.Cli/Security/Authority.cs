@@ -1,0 +1,95 @@
+using System.Numerics;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Dynamo.Cli.Shared;
+using Dynamo.Remoting;
+
+namespace Dynamo.Cli.Security;
+
+/// <summary>A CA with its private key. It signs certificates and revocation lists.</summary>
+internal sealed class Authority(X509Certificate2 own, DateTimeOffset now)
+{
+    private static readonly TimeSpan Lifetime = TimeSpan.FromDays(3650);
+
+    // Signatures are dated back, so that a machine whose clock is behind accepts them at once.
+    private static readonly TimeSpan Backdating = TimeSpan.FromHours(1);
+    private static readonly Oid ServerAuthentication = new("1.3.6.1.5.5.7.3.1");
+    private static readonly Oid ClientAuthentication = new("1.3.6.1.5.5.7.3.2");
+
+    public X509Certificate2 Own => own;
+
+    private DateTimeOffset Expiry => new(own.NotAfter);
+
+    private X509SignatureGenerator Signer => own.GetRSAPrivateKey() is { } rsa
+        ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1)
+        : X509SignatureGenerator.CreateForECDsa(own.GetECDsaPrivateKey()!);
+
+    private X509AuthorityKeyIdentifierExtension KeyIdentifier
+    {
+        get
+        {
+            var hasOwn = own.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any();
+            return X509AuthorityKeyIdentifierExtension.CreateFromCertificate(own, hasOwn, includeIssuerAndSerial: !hasOwn);
+        }
+    }
+
+    /// <summary>Makes a CA with a random common name, because grants tell issuers apart by it.</summary>
+    /// <returns>Its certificate and its key, in PEM.</returns>
+    public static (string Certificate, string Key) Create(DateTimeOffset now)
+    {
+        using var key = NewKey();
+        var name = new X500DistinguishedName($"CN=dynamo-{RandomNumberGenerator.GetHexString(8, lowercase: true)}, O=dynamo");
+        var request = Request(name, key, X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign);
+        using var certificate = request.CreateSelfSigned(now - Backdating, now + Lifetime);
+        return (certificate.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
+    }
+
+    /// <exception cref="UsageException">The certificate is not a CA's, or has expired.</exception>
+    /// <exception cref="CryptographicException">A file is malformed, or the two do not match.</exception>
+    public static Authority Read(FileContent certificate, FileContent key, DateTimeOffset now)
+    {
+        var own = Pem.ChainWithKey(certificate, key, password: "")[0];
+        if (!own.Extensions.OfType<X509BasicConstraintsExtension>().Any(constraints => constraints.CertificateAuthority))
+            throw new UsageException($"{certificate.Path} is not the certificate of a CA");
+        var authority = new Authority(own, now);
+        if (authority.Expiry <= now)
+            throw new UsageException($"{certificate.Path} expired on {authority.Expiry.UtcDateTime:yyyy-MM-dd}");
+        return authority;
+    }
+
+    /// <returns>A certificate with a new private key. It expires with the CA at the latest.</returns>
+    public X509Certificate2 Sign(Holder holder, int days)
+    {
+        using var key = NewKey();
+        var request = Request(holder.Subject, key, X509KeyUsageFlags.DigitalSignature);
+        // A client that is named like a host must not pass for that host's HTTPS server.
+        OidCollection purposes = [ClientAuthentication];
+        if (holder.Role is not (Role.Admin or Role.Client)) purposes.Add(ServerAuthentication);
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(purposes, critical: false));
+        request.CertificateExtensions.Add(KeyIdentifier);
+        if (holder.Hosts is { } hosts) request.CertificateExtensions.Add(hosts);
+        var end = days < (Expiry - now).TotalDays ? now.AddDays(days) : Expiry;
+        using var signed = request.Create(own.SubjectName, Signer, now - Backdating, end, RandomNumberGenerator.GetBytes(16));
+        return signed.CopyWithPrivateKey(key);
+    }
+
+    /// <summary>The list is valid for as long as the CA, so nobody has to sign it again.</summary>
+    public byte[] Sign(CertificateRevocationListBuilder list, BigInteger number) =>
+        list.Build(own.SubjectName, Signer, number, Expiry, HashAlgorithmName.SHA256, KeyIdentifier, now - Backdating);
+
+    public bool HasIssued(X509Certificate2 certificate) =>
+        certificate.Issuer == own.Subject && certificate.Subject != own.Subject
+        && RevocationList.IsSignedBy(certificate.RawData, own);
+
+    private static ECDsa NewKey() => ECDsa.Create(ECCurve.NamedCurves.nistP256);
+
+    private static CertificateRequest Request(X500DistinguishedName subject, ECDsa key, X509KeyUsageFlags usage)
+    {
+        var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
+        var isAuthority = usage.HasFlag(X509KeyUsageFlags.KeyCertSign);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isAuthority, false, 0, critical: true));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(usage, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        return request;
+    }
+}

@@ -1,0 +1,120 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Dynamo.Cli.Shared;
+using Dynamo.Core.Access;
+
+namespace Dynamo.Cli.Security;
+
+/// <summary>Issues, renews and revokes the certificates of a folder's CA.</summary>
+internal sealed class Issuer
+{
+    private readonly CredentialFolder _folder;
+    private readonly DateTimeOffset _now;
+    private readonly Authority _authority;
+    private readonly Revocations _revocations;
+    private readonly ILookup<string, X509Certificate2> _issued;
+
+    /// <summary>Reads all files first, so that a malformed one stops a command before it writes.</summary>
+    /// <exception cref="UsageException">The folder has no usable CA.</exception>
+    /// <exception cref="CryptographicException">A file is malformed.</exception>
+    public Issuer(CredentialFolder folder, DateTimeOffset now)
+    {
+        if (Array.Find([folder.Authority, folder.AuthorityKey], file => !file.Exists) is { } missing)
+            throw new UsageException($"there is no {missing.Path}: run 'dynamo credentials init', or name your CA's --folder");
+        _folder = folder;
+        _now = now;
+        _authority = Authority.Read(folder.Authority.Read(), folder.AuthorityKey.Read(), now);
+        var lists = folder.Revoked.Exists ? folder.Revoked.Read() : null;
+        _revocations = new Revocations(_authority, lists, folder.OpenSslIndex.ReadOrEmpty(), now);
+        _issued = folder.ReadCertificates().Where(_authority.HasIssued).ToLookup(Holder.NameOf, StringComparer.Ordinal);
+    }
+
+    /// <summary>The CA's common name.</summary>
+    public string Name => Holder.NameOf(_authority.Own);
+
+    /// <summary>Makes a CA, an empty revocation list and the cluster secret.</summary>
+    /// <param name="secret">Null: a random one.</param>
+    public static Issuer Create(CredentialFolder folder, string? secret, DateTimeOffset now)
+    {
+        if (Array.Find([folder.Authority, folder.AuthorityKey, folder.Secret], file => file.Exists) is { } existing)
+            throw new UsageException($"{existing.Path} exists: issue certificates with that CA, or name another --folder");
+        var (certificate, key) = Authority.Create(now);
+        // No line end follows, because Kubernetes would take it for a part of the secret.
+        folder.Secret.Write(secret ?? RandomNumberGenerator.GetHexString(64, lowercase: true));
+        folder.AuthorityKey.Write(key);
+        folder.Authority.Write(certificate);
+        var issuer = new Issuer(folder, now);
+        issuer.SaveSharedFiles();
+        return issuer;
+    }
+
+    /// <param name="nodePath">Where the node will have its folder.</param>
+    /// <param name="overwrites">The name may be in use, and all files of its folder are replaced.</param>
+    public X509Certificate2 Issue(Holder holder, int days, string nodePath, bool overwrites)
+    {
+        var similar = _issued.FirstOrDefault(name => name.Key.Equals(holder.Name, StringComparison.OrdinalIgnoreCase));
+        if (similar is not null && !_issued.Contains(holder.Name))
+            throw new UsageException($"the name {similar.Key} is in use, and some systems would give both one folder");
+        if (!overwrites && similar is not null)
+            throw new UsageException($"the name {holder.Name} is in use: renew it, or add --force to issue it anew");
+        if (!overwrites && Directory.Exists(_folder.FolderOf(holder)))
+            throw new UsageException($"{_folder.FolderOf(holder)} exists: add --force to overwrite its files");
+        return Write(holder, days, nodePath, overwrites);
+    }
+
+    /// <summary>Signs a new key under the name's latest subject. The earlier certificates stay valid.</summary>
+    /// <param name="hosts">Empty: those of the latest certificate.</param>
+    public X509Certificate2 Renew(string name, IReadOnlyList<string> hosts, int days, string nodePath)
+    {
+        var latest = CertificatesOf(name)[^1];
+        if (_revocations.Contains(latest))
+            throw new UsageException($"{name} is revoked: to admit it again, use 'dynamo credentials issue' with --force");
+        var holder = Holder.Of(latest);
+        if (holder.Role.Length == 0)
+            throw new UsageException($"{name} has no role. For HTTPS, renew each node's own certificate with --host");
+        return Write(holder.WithHosts(hosts), days, nodePath, overwrites: false);
+    }
+
+    /// <returns>The number of the name's certificates, which are all revoked now.</returns>
+    public int Revoke(string name)
+    {
+        var all = CertificatesOf(name);
+        foreach (var certificate in all) _revocations.Add(certificate, _now);
+        SaveSharedFiles();
+        return all.Length;
+    }
+
+    public string CredentialOf(Holder holder) => Credentials.OfCertificate(Name, holder.Name);
+
+    private X509Certificate2[] CertificatesOf(string name) => _issued.Contains(name) ? [.. _issued[name]]
+        : throw new UsageException($"no PEM file in {_folder.Root} has a certificate of this CA for the name '{name}'");
+
+    private X509Certificate2 Write(Holder holder, int days, string nodePath, bool overwrites)
+    {
+        var secret = _folder.Secret.Exists ? CredentialText.SecretIn(_folder.Secret.Read()) : null;
+        var certificate = _authority.Sign(holder, days);
+        var pem = certificate.ExportCertificatePem() + "\n";
+        // Record it first: a certificate without a record could not be revoked.
+        _folder.Issued.Write($"{_folder.Issued.ReadOrEmpty().ToText()}\n{pem}");
+        _folder.FileOf(holder, CredentialText.Pkcs12NameOf(holder)).Write(certificate.Export(X509ContentType.Pkcs12, ""));
+        _folder.FileOf(holder, "certificate.pem").Write(pem);
+        WriteOnce(CredentialFolder.AuthorityName, _folder.Authority.Read().ToText());
+        if (holder.IsNode) WriteOnce(CredentialFolder.SettingsName, CredentialText.NodeSettings(nodePath, secret));
+        SaveSharedFiles();
+        return certificate;
+
+        // The user may have edited these files.
+        void WriteOnce(string name, string text)
+        {
+            var file = _folder.FileOf(holder, name);
+            if (overwrites || !file.Exists) file.Write(text);
+        }
+    }
+
+    private void SaveSharedFiles()
+    {
+        if (_revocations.IsChanged) _folder.Revoked.Write(_revocations.ToPem());
+        if (!_folder.Tokens.Exists) _folder.Tokens.Write(TokenFile.Header);
+        _folder.UpdateNodes();
+    }
+}

@@ -1,0 +1,54 @@
+using System.Runtime.Versioning;
+using System.Security.AccessControl;
+using System.Security.Principal;
+using System.Text;
+using Dynamo.Remoting;
+
+namespace Dynamo.Cli.Security;
+
+/// <summary>A file that only its owner can read, and that is replaced atomically.</summary>
+internal sealed record PrivateFile(string Path)
+{
+    public bool Exists => File.Exists(Path);
+
+    public FileContent Read() => new(Path, File.ReadAllBytes(Path));
+
+    public FileContent ReadOrEmpty() => Exists ? Read() : new FileContent(Path, []);
+
+    public void Write(string text) => Write(Encoding.UTF8.GetBytes(text));
+
+    public void Write(byte[] content)
+    {
+        // A rename would replace a symbolic link itself.
+        var given = new FileInfo(Path);
+        var target = given.LinkTarget is null ? given.FullName : given.ResolveLinkTarget(returnFinalTarget: true)!.FullName;
+        var partial = $"{target}.partial";
+        given.Directory!.Create();
+        File.Delete(partial);
+        using (var stream = OperatingSystem.IsWindows() ? CreateOnWindows(partial) : CreateOnUnix(partial))
+        {
+            stream.Write(content);
+            stream.Flush(flushToDisk: true);
+        }
+        File.Move(partial, target, overwrite: true);
+    }
+
+    [UnsupportedOSPlatform("windows")]
+    private static FileStream CreateOnUnix(string path) => new(path, new FileStreamOptions
+    {
+        Mode = FileMode.CreateNew,
+        Access = FileAccess.Write,
+        UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+    });
+
+    [SupportedOSPlatform("windows")]
+    private static FileStream CreateOnWindows(string path)
+    {
+        using var owner = WindowsIdentity.GetCurrent();
+        var rights = new FileSecurity();
+        rights.SetAccessRuleProtection(isProtected: true, preserveInheritance: false);
+        rights.AddAccessRule(new FileSystemAccessRule(owner.User!, FileSystemRights.FullControl, AccessControlType.Allow));
+        return new FileInfo(path).Create(
+            FileMode.CreateNew, FileSystemRights.Write, FileShare.None, bufferSize: 4096, FileOptions.None, rights);
+    }
+}

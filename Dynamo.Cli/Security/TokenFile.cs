@@ -1,0 +1,65 @@
+using System.Security.Cryptography;
+using Dynamo.Cli.Shared;
+using Dynamo.Core.Access;
+
+namespace Dynamo.Cli.Security;
+
+/// <summary>Edits a folder's tokens file. Other tokens and comments stay as they are.</summary>
+internal sealed class TokenFile
+{
+    public const string Header = "# role, last valid day, name, SHA-256 of the token\n";
+    private readonly CredentialFolder _folder;
+    private readonly List<string> _lines;
+
+    /// <exception cref="UsageException">The file has a line that a node would refuse.</exception>
+    public TokenFile(CredentialFolder folder)
+    {
+        _folder = folder;
+        _lines = [.. TokenList.LinesOf(folder.Tokens.Exists ? folder.Tokens.Read().ToText() : Header)];
+        if (_lines[^1].Length == 0) _lines.RemoveAt(_lines.Count - 1);
+        try
+        {
+            TokenList.Parse(_lines);
+        }
+        catch (FormatException e)
+        {
+            throw new UsageException($"{folder.Tokens.Path}: {e.Message}", e);
+        }
+    }
+
+    public IReadOnlyList<AccessToken> All => TokenList.Parse(_lines).All;
+
+    /// <param name="lastDay">Null: the token never expires.</param>
+    /// <param name="replaces">The name may be in use, and its tokens are removed.</param>
+    /// <returns>The token. Only its hash is saved.</returns>
+    public string Add(string role, string name, DateOnly? lastDay, bool replaces)
+    {
+        if (role is not ("client" or "admin")) throw new UsageException($"'{role}' is not a role: expected admin or client");
+        Holder.CheckName(name);
+        if (name.Any(char.IsWhiteSpace)) throw new UsageException("a token's name must have no spaces");
+        if (RemoveLines(name) > 0 && !replaces)
+            throw new UsageException($"there is a token {name}: add --force to replace it");
+        var token = RandomNumberGenerator.GetHexString(64, lowercase: true);
+        var expiry = lastDay?.ToString("O") ?? "never";
+        _lines.Add($"{role} {expiry} {name} {Convert.ToHexStringLower(TokenList.HashOf(token))}");
+        Save();
+        return token;
+    }
+
+    /// <summary>Removes all tokens of a name.</summary>
+    public void Remove(string name)
+    {
+        // The error does not quote the name: a token may have been pasted in its place.
+        if (RemoveLines(name) == 0) throw new UsageException($"{_folder.Tokens.Path} has no token of that name");
+        Save();
+    }
+
+    private int RemoveLines(string name) =>
+        _lines.RemoveAll(line => TokenList.Parse([line]).All.Any(token => token.Name == name));
+
+    private void Save()
+    {
+        _folder.Tokens.Write(string.Concat(_lines.Select(line => $"{line}\n")));
+        _folder.UpdateNodes();
+    }
+}
