@@ -1,7 +1,8 @@
-# kubectl create secret generic dynamo-secret --from-literal=secret="$(openssl rand -hex 32)"
-# kubectl apply -f ops/kubernetes/statefulset.yaml
+# First create the secrets dynamo-secret, dynamo-tls and dynamo-tls-env, and apply network-policy.yaml with this file: see
+# "Kubernetes" in docs/operate/platforms.md, which also covers updates and scaling. Without the last two secrets and the
+# policy, every pod can read, write and administer.
 # Pods have stable names, which are the nodes' names and, through the headless service, their addresses. The first three
-# found the ring. See docs/operate/platforms.md for updates, scaling and TLS.
+# found the ring.
 apiVersion: v1
 kind: Service
 metadata: { name: dynamo }
@@ -64,14 +65,15 @@ spec:
             # With this suffix the nodes' addresses resolve in every namespace.
             - { name: DOMAIN, value: ".$(NAMESPACE).svc" }
             - { name: SECRET, valueFrom: { secretKeyRef: { name: dynamo-secret, key: secret } } }
-          # The DYNAMO_TLS_* variables turn on TLS for the node, its hook and 'kubectl exec'.
+          # The DYNAMO_TLS_* variables turn on TLS for the node, its hook and 'kubectl exec'. DYNAMO_HTTP_TOKENS turns on tokens.
           envFrom: [{ secretRef: { name: dynamo-tls-env, optional: true } }]
           command: ["sh", "-c"]
           args:
             - |
               TLS='enable-ssl = on, ssl {
-                certificate { path = ${DYNAMO_TLS_CERTIFICATE}, password = ${?DYNAMO_TLS_PASSWORD} }
+                certificate { path = ${DYNAMO_TLS_CERTIFICATE}, key = ${?DYNAMO_TLS_KEY}, password = ${?DYNAMO_TLS_PASSWORD} }
                 authorities = ${DYNAMO_TLS_AUTHORITIES}
+                revoked = ${?DYNAMO_TLS_REVOKED}
                 require-mutual-authentication = on
               }'
               [ -n "$DYNAMO_TLS_CERTIFICATE" ] || TLS=
@@ -84,8 +86,8 @@ spec:
                 seeds = ["dynamo-0.dynamo$DOMAIN:7100", "dynamo-1.dynamo$DOMAIN:7100", "dynamo-2.dynamo$DOMAIN:7100"]
               }
               dynamo.storage.data-dir = /data
-              # For the probes and Prometheus. It has no password: a NetworkPolicy says who may reach it.
-              dynamo.http { hostname = 0.0.0.0, port = 8100 }
+              # The probes need no token. With HTTPS, each needs scheme: HTTPS.
+              dynamo.http { hostname = 0.0.0.0, port = 8100, tokens = \${?DYNAMO_HTTP_TOKENS} }
               akka.remote.dot-netty.tcp {
                 hostname = 0.0.0.0
                 public-hostname = "$POD.dynamo$DOMAIN"

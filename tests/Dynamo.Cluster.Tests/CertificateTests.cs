@@ -26,46 +26,69 @@ public sealed partial class CertificateTests : IDisposable
     [Fact]
     public async Task A_client_reads_and_writes_and_only_an_administrator_changes_the_cluster()
     {
-        var page = await File.ReadAllTextAsync(Page());
-        var made = await _dynamo.PasteAsync(Block("sh", page));
-        Assert.True(made.Status == 0, made.Errors);
-        var tls = Block("", page).Replace("/etc/dynamo", _dynamo.Folder.Replace('\\', '/'), StringComparison.Ordinal);
-        // There is no list of revocations yet.
-        tls = Revoked().Replace(tls, "");
+        await PasteAsync(Block("credentials init"));
+        var tls = SettingsIn("credentials");
         await _node.StartAsync(tls);
 
-        Assert.Equal(0, (await AsAsync("shop", "put cart apple")).Status);
-        Assert.Equal("apple\n", (await AsAsync("shop", "get cart")).Output);
-        Assert.Equal(new Outcome(2, "", "dynamo: this certificate has the role client, but admin or node is required\n"), await AsAsync("shop", "admin bucket shop --r 1"));
-        Assert.IsType<AdminRefused>(await WrappedAsync(ClearChanges.Instance, tls.Replace("n1.p12", "shop.p12", StringComparison.Ordinal)));
+        Assert.Equal(0, (await AsAsync("credentials/clients/shop", "put cart apple")).Status);
+        Assert.Equal("apple\n", (await AsAsync("credentials/clients/shop", "get cart")).Output);
+        Assert.Equal(new Outcome(2, "", "dynamo: this certificate has the role client, but admin or node is required\n"), await AsAsync("credentials/clients/shop", "admin bucket shop --r 1"));
+        Assert.IsType<AdminRefused>(await WrappedAsync(ClearChanges.Instance, tls.Replace("nodes/n1/node.p12", "clients/shop/client.p12", StringComparison.Ordinal)));
 
-        Assert.Equal(0, (await AsAsync("ops", "admin bucket shop --r 1")).Status);
+        Assert.Equal(0, (await AsAsync("credentials/clients/ops", "admin bucket shop --r 1")).Status);
         await _node.AwaitLineAsync("ops at 127.0.0.1: bucket shop (r=1): done");
         Assert.DoesNotContain(": clear: ", (await _node.KilledAsync()).Output, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task The_recipes_pass_strict_verification_and_a_node_warns_before_its_HTTPS_certificate_expires()
+    public async Task A_CA_that_OpenSSL_made_is_adopted_with_its_revocations()
     {
-        var blocks = Blocks().Matches(await File.ReadAllTextAsync(Page())).Select(block => block.Groups[2].Value).ToArray();
-        var made = await _dynamo.PasteAsync($"""
-            set -e
-            {Recipe("authority.key -out")}
-            {Recipe("web.csr").Replace("-days 365", "-days 2", StringComparison.Ordinal)}
-            {Recipe("-gencrl")}
-            verify="openssl verify -x509_strict -CAfile authority.pem -CRLfile revoked.pem -crl_check"
-            $verify -purpose sslserver n1.pem web.pem
-            $verify -purpose sslclient n1.pem ops.pem
+        await PasteAsync("""
+            new="openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+            $new -x509 -days 9 -subj /O=dynamo/CN=authority -addext keyUsage=critical,keyCertSign,cRLSign \
+              -keyout authority.key -out authority.pem
+            for name in old shop; do
+              $new -subj /O=dynamo/OU=client/CN=$name -keyout $name.key -out $name.csr
+              openssl x509 -req -in $name.csr -CA authority.pem -CAkey authority.key -CAcreateserial -out $name.pem
+            done
+            printf '[ca]\ndefault_ca=ca\ndatabase=index.txt\ndefault_md=sha256\n' > ca.cnf && touch index.txt
+            openssl ca -config ca.cnf -cert authority.pem -keyfile authority.key -revoke old.pem
+            openssl ca -config ca.cnf -cert authority.pem -keyfile authority.key -gencrl -crldays 9 -out revoked.pem
+            rm index.txt
+            dynamo credentials issue node n1 --host n1.example.org --folder .
+            dynamo credentials renew shop --folder .
+            dynamo credentials revoke shop --folder .
+            verify="openssl verify -CAfile authority.pem -CRLfile nodes/n1/revoked.pem -crl_check"
+            $verify -x509_strict nodes/n1/certificate.pem
+            for file in old.pem shop.pem clients/shop/certificate.pem; do $verify $file 2>&1 | grep 'certificate revoked'; done
             """);
-        Assert.True(made.Status == 0, made.Errors);
+    }
+
+    [Fact]
+    public async Task The_certificates_pass_strict_verification_and_a_node_warns_before_one_in_PEM_expires()
+    {
+        await PasteAsync($"""
+            {Block("credentials init")}
+            {Block("credentials renew").TrimEnd()} --days 2 --host 127.0.0.1
+            {Block("credentials revoke")}
+            {Block("token add")}
+            cd credentials
+            verify="openssl verify -x509_strict -CAfile authority.pem -CRLfile revoked.pem -crl_check"
+            $verify -purpose sslserver nodes/n1/certificate.pem
+            $verify -purpose sslclient nodes/n1/certificate.pem clients/ops/certificate.pem
+            cp nodes/n1/certificate.pem ../tls.crt
+            cp authority.pem ../ca.crt
+            openssl pkcs12 -in nodes/n1/node.p12 -passin pass: -nocerts -nodes -out ../tls.key
+            """);
 
         var port = Cli.FreePorts(1);
         await _node.StartAsync($$"""
             dynamo.http { enabled = on, port = {{port}} }
-            dynamo.http.certificate { path = "{{_dynamo.Folder.Replace('\\', '/')}}/web.p12", password = "PASSWORD" }
+            {{Block("tls.crt").Replace("/etc/dynamo/tls", _dynamo.Folder.Replace('\\', '/'), StringComparison.Ordinal)}}
             """);
+        Assert.Equal(0, (await AsAsync("credentials/clients/ops", "put cart apple")).Status);
         await _node.AwaitLineAsync("Replace the file at dynamo.http.certificate.path");
-        using var authority = X509CertificateLoader.LoadCertificateFromFile(Path.Combine(_dynamo.Folder, "authority.pem"));
+        using var authority = X509CertificateLoader.LoadCertificateFromFile(Path.Combine(_dynamo.Folder, "ca.crt"));
         using var handler = new SocketsHttpHandler { UseProxy = false };
         handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
         {
@@ -76,46 +99,55 @@ public sealed partial class CertificateTests : IDisposable
         using var http = new HttpClient(handler);
         var metrics = await http.GetStringAsync(new Uri($"https://127.0.0.1:{port}/metrics"));
         Assert.Matches(@"\ndynamo_http_certificate_left_seconds\S* 17\d{4}\b", metrics);
-
-        string Recipe(string text) => blocks.First(block => block.Contains(text, StringComparison.Ordinal))
-            .Replace("DNS:n1.example.org", "IP:127.0.0.1", StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Two_sites_with_their_own_authorities_replicate_and_refuse_each_others_users()
     {
-        var page = await File.ReadAllTextAsync(Page());
-        var made = await _dynamo.PasteAsync($"""
-            set -e
-            for site in east west; do mkdir $site; cd $site
-            {Block("sh", page)}
-            cd ..; done
-            cp east/authority.pem west/peers.pem; cp west/authority.pem east/peers.pem
-            cat east/authority.pem west/authority.pem > authority.pem
+        await PasteAsync($"""
+            {Block("credentials init")}
+            mv credentials east
+            {Block("credentials init").Replace("init", "init --secret-file east/cluster-secret", StringComparison.Ordinal)}
+            mv credentials west
+            cp east/authority.pem west/nodes/n1/peers.pem; cp west/authority.pem east/nodes/n1/peers.pem
+            cp -r west/nodes/n1 west/clients/n1
+            for holder in west/clients/*; do cp east/authority.pem $holder; done
             """);
-        Assert.True(made.Status == 0, made.Errors);
         using var west = new HostProcess();
         await Task.WhenAll(_node.StartAsync(ConfigOf("east")), west.StartAsync(ConfigOf("west")));
 
-        Assert.Equal(0, (await AsAsync("east/ops", $"admin link {west.Address}")).Status);
-        Assert.Equal(0, (await AsAsync("east/shop", "put cart apple --wait-for all")).Status);
+        Assert.Equal(0, (await AsAsync("east/clients/ops", $"admin link {west.Address}")).Status);
+        Assert.Equal(0, (await AsAsync("east/clients/shop", "put cart apple --wait-for all")).Status);
         var refused = await Task.WhenAll(
-            AsAsync("west/ops", "admin status --timeout 2s"), AsAsync("west/shop", "get cart --timeout 2s"),
-            AsAsync("west/n1", "get cart --timeout 2s"));
+            AsAsync("west/clients/ops", "admin status --timeout 2s"), AsAsync("west/clients/shop", "get cart --timeout 2s"),
+            AsAsync("west/clients/n1", "get cart --timeout 2s"));
         Assert.All(refused, outcome => Assert.Equal((true, ""), (outcome.Status > 1, outcome.Output)));
         await _node.AwaitLineAsync("its authority is trusted only for the role link");
 
         string ConfigOf(string site) => $"""
             dynamo.cluster.name = {site}
-            dynamo.cluster.secret = shared
-            {Block("", page)}
-            {Block("hocon", page)}
-            """.Replace("/etc/dynamo", $"{_dynamo.Folder.Replace('\\', '/')}/{site}", StringComparison.Ordinal);
+            {SettingsIn(site)}
+            {Block("link-authorities").Replace("/etc/dynamo/tls", NodeFolderIn(site), StringComparison.Ordinal)}
+            """;
     }
+
+    private async Task PasteAsync(string lines)
+    {
+        var outcome = await _dynamo.PasteAsync($$"""
+            dynamo() { "{{_dynamo.Program}}" "$@"; }
+            {{lines}}
+            """);
+        Assert.True(outcome.Status == 0, outcome.Errors);
+    }
+
+    private string NodeFolderIn(string credentials) => $"{_dynamo.Folder.Replace('\\', '/')}/{credentials}/nodes/n1";
+
+    private string SettingsIn(string credentials) => File.ReadAllText($"{NodeFolderIn(credentials)}/security.conf")
+        .Replace("/etc/dynamo/tls", NodeFolderIn(credentials), StringComparison.Ordinal);
 
     /// <summary>By a name of the host that is not the node's own.</summary>
     private Task<Outcome> AsAsync(string holder, string command) => _dynamo.PasteAsync($"""
-        export DYNAMO_TLS_CERTIFICATE={holder}.p12 DYNAMO_TLS_PASSWORD=PASSWORD DYNAMO_TLS_AUTHORITIES=authority.pem
+        export DYNAMO_TLS_CERTIFICATE=$(echo {holder}/*.p12) DYNAMO_TLS_AUTHORITIES={holder}/authority.pem
         "{_dynamo.Program}" {command} --contact {_node.Address.Replace("127.0.0.1", "localhost", StringComparison.Ordinal)}
         """);
 
@@ -135,13 +167,12 @@ public sealed partial class CertificateTests : IDisposable
         return answer;
     }
 
-    private static string Block(string language, string page) => Blocks().Matches(page).First(m => m.Groups[1].Value == language).Groups[2].Value;
+    /// <summary>The page's first block of code that has this text.</summary>
+    private static string Block(string text) => Blocks().Matches(File.ReadAllText(Page()))
+        .Select(match => match.Groups[2].Value).First(block => block.Contains(text, StringComparison.Ordinal));
 
     private static string Page([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "operate", "security.md");
 
     [GeneratedRegex(@"^```(\w*)\n(.*?)^```$", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Blocks();
-
-    [GeneratedRegex(@"^\s*revoked = .*$", RegexOptions.Multiline)]
-    private static partial Regex Revoked();
 }

@@ -24,13 +24,28 @@ public sealed class OpsTests
         {
             // As the shell does between the two marks.
             var text = script.Split("EOF")[1].Replace("$POD", $"{set.Metadata.Name}-{pod}", StringComparison.Ordinal)
-                .Replace("\\${SECRET}", "secret", StringComparison.Ordinal).Replace("$DOMAIN", ".shop.svc", StringComparison.Ordinal);
+                .Replace("\\${SECRET}", "secret", StringComparison.Ordinal).Replace("$DOMAIN", ".shop.svc", StringComparison.Ordinal)
+                .Replace("\\$", "$", StringComparison.Ordinal);
             var node = NodeConfig.Parse(text.Replace("$TLS", "", StringComparison.Ordinal));
             Assert.Empty(node.Warnings);
             Assert.Contains(node.Contact, node.Settings.Cluster.Seeds.Select(s => s.ToString()));
             Assert.Contains(node.Settings.Node.Id, node.Settings.Cluster.Founders);
             Assert.Equal(("0.0.0.0", probed), (node.Settings.Http.Hostname, node.Settings.Http.Port));
         }
+    }
+
+    [Fact]
+    public void The_network_policy_covers_the_nodes_ports_and_admits_only_labelled_pods()
+    {
+        var manifest = KubernetesYaml.LoadAllFromString(Read("kubernetes/statefulset.yaml"), strict: true);
+        Assert.Empty(manifest.OfType<V1NetworkPolicy>());
+        var pod = Assert.Single(manifest.OfType<V1StatefulSet>()).Spec.Template;
+        var policy = KubernetesYaml.Deserialize<V1NetworkPolicy>(Read("kubernetes/network-policy.yaml"), strict: true).Spec;
+        Assert.Equal(pod.Metadata.Labels, policy.PodSelector.MatchLabels);
+        var rule = Assert.Single(policy.Ingress);
+        Assert.Equal(pod.Spec.Containers[0].Ports.Select(p => $"{p.ContainerPort}"), rule.Ports.Select(p => p.Port.Value));
+        Assert.Equal(pod.Metadata.Labels, rule.FromProperty[0].PodSelector.MatchLabels);
+        Assert.All(rule.FromProperty, peer => Assert.NotEmpty(peer.PodSelector.MatchLabels));
     }
 
     [Fact]

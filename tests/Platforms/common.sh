@@ -23,6 +23,22 @@ install_packages() {
   DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=600 install -y -qq --no-install-recommends "$@" >/dev/null
 }
 
+# Usage: block_of PAGE TEXT. Prints the first block of code in docs/operate/PAGE that has the text.
+block_of() {
+  awk -v text="$2" '/^```/ { if (open && index(block, text)) { printf "%s", block; found = 1; exit } open = !open; block = ""; next }
+    { block = block $0 "\n" } END { exit !found }' "$root/docs/operate/$1" || fail "$1 has no block with '$2'"
+}
+
+# Runs such a block in this shell.
+follow() {
+  local block
+  block=$(block_of "$@")
+  eval "$block"
+}
+
+# Usage: responds STATUS ARGUMENTS_OF_CURL...
+responds() { [ "$(curl -sS -o /dev/null -m 20 -w '%{http_code}' "${@:2}")" = "$1" ]; }
+
 dotnet_root() { dirname "$(realpath "$(command -v dotnet)")"; }
 
 # Copies the programs from DYNAMO_PROGRAMS, or publishes them.

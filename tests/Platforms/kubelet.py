@@ -10,6 +10,7 @@ import json
 import os
 import re
 import shlex
+import ssl
 import subprocess
 import threading
 import time
@@ -18,6 +19,10 @@ from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
 DEFAULT = "/api/v1/namespaces/default"
+# The kubelet does not verify the certificate in a probe.
+UNVERIFIED = ssl.create_default_context()
+UNVERIFIED.check_hostname = False
+UNVERIFIED.verify_mode = ssl.CERT_NONE
 
 
 def api(path, method="GET", body=None):
@@ -87,8 +92,14 @@ class Pod(threading.Thread):
         shell(f"install -d -m 2770 -g {self.spec['securityContext']['fsGroup']} {folder}")
         if source := volume.get("secret"):
             for key, content in secret(source["secretName"], source.get("optional")).items():
-                (folder / key).write_bytes(content)
+                (folder / f"{key}.new").write_bytes(content)
+                (folder / f"{key}.new").replace(folder / key)
         return str(folder)
+
+    def update_secrets(self):
+        for volume in self.spec["volumes"]:
+            if "secret" in volume:
+                self.volume(volume["name"])
 
     def mounted(self, text):
         return re.sub("|".join(self.mounts), lambda path: self.mounts[path[0]], text)
@@ -129,8 +140,9 @@ class Pod(threading.Thread):
         if not (probe := self.container.get(kind)):
             return True
         port = next(port["containerPort"] for port in self.container["ports"] if port["name"] == probe["httpGet"]["port"])
+        url = f"{probe['httpGet']['scheme'].lower()}://{self.address}:{port}{probe['httpGet']['path']}"
         try:
-            with urlopen(f"http://{self.address}:{port}{probe['httpGet']['path']}", timeout=probe["timeoutSeconds"]):
+            with urlopen(url, timeout=probe["timeoutSeconds"], context=UNVERIFIED):
                 return True
         except OSError:
             return False
@@ -139,6 +151,7 @@ class Pod(threading.Thread):
         """All probes run together and decide readiness, so a broken one halts the test."""
         readiness, is_ready, misses = self.container["readinessProbe"], False, 0
         while not self.is_deleted() and not self.must_crash() and process.poll() is None:
+            self.update_secrets()
             misses = 0 if all(map(self.passes, ["startupProbe", "livenessProbe", "readinessProbe"])) else misses + 1
             if misses == (readiness["failureThreshold"] if is_ready else 0):
                 is_ready = not is_ready

@@ -1,4 +1,6 @@
-"""Puts keys to the endpoints of the clients' Service until SIGTERM, then reads them back. No request is retried."""
+"""Puts keys to the endpoints of the clients' Service until SIGTERM, then reads them back. No request is retried.
+TOKEN is the access token, if the nodes want one."""
+import os
 import signal
 import sys
 import threading
@@ -9,13 +11,14 @@ from urllib.request import Request, urlopen
 from kubelet import ready_endpoints, wait_until
 
 stopped, stored, failures = threading.Event(), [], []
+headers = {"Authorization": f"Bearer {os.environ['TOKEN']}"} if "TOKEN" in os.environ else {}
 
 
 def request(method, key, value=None):
     endpoints = ready_endpoints("dynamo-client")
     address = endpoints[key.int % len(endpoints)]["addresses"][0]
     try:
-        with urlopen(Request(f"http://{address}:8100/buckets/load/keys/{key}", value, method=method), timeout=30) as response:
+        with urlopen(Request(f"http://{address}:8100/buckets/load/keys/{key}", value, headers, method=method), timeout=30) as response:
             return response.read()
     except OSError as error:
         failures.append(f"{method} at {address}: {error.read() if isinstance(error, HTTPError) else error}")
