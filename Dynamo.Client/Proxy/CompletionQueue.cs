@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Dispatch;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Client.Proxy;
 
@@ -49,7 +50,7 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
     /// <summary>Continuations run on the real thread pool, and may block.</summary>
     public bool MayBlock => watch is not null;
 
-    public bool IsProxyTerminated => _proxy is ActorRefWithCell { Underlying.IsTerminated: true };
+    public bool IsProxyTerminated => ActorInternals.IsTerminated(_proxy);
 
     public bool HasBacklog => !_ended.IsEmpty;
 

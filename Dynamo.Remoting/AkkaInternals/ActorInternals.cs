@@ -21,6 +21,9 @@ public static class ActorInternals
     public static ActorSystem SystemOf(IActorRef actor) =>
         ((IInternalActorRef)actor).Provider.Guardian.Underlying.System;
 
+    /// <summary>Whether a local actor has stopped for good. Unlike a watch, this needs no message.</summary>
+    public static bool IsTerminated(IActorRef actor) => actor is ActorRefWithCell { Underlying.IsTerminated: true };
+
     /// <summary>The parent of all reply addresses: <c>/temp</c>.</summary>
     public static ActorPath TempRoot(ActorSystem system) => ((ExtendedActorSystem)system).Provider.TempContainer.Path;
 
