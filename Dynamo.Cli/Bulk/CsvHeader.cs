@@ -20,14 +20,32 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
     /// <summary>With --columns, the first record looks like a title.</summary>
     private bool HasTitle { get; init; }
 
+    /// <summary>An unquoted name contains a quote.</summary>
+    private bool HasInnerQuote { get; init; }
+
     /// <exception cref="InvalidDataException">There is no usable header.</exception>
     public static CsvHeader Find(CsvSample sample, FileLayout layout)
     {
         if (layout.Columns is not []) return OfColumns(sample, layout);
+        try
+        {
+            return Choose(sample with { IsStrict = true }, layout);
+        }
+        catch (InvalidDataException)
+        {
+            return Choose(sample, layout);
+        }
+    }
+
+    private static CsvHeader Choose(CsvSample sample, FileLayout layout)
+    {
         var delimiters = layout.Delimiter is { } given ? [given] : CsvSample.Delimiters;
-        var rows = delimiters.SelectMany(delimiter => Candidates(sample.Text, delimiter, layout.HeaderLine))
+        var all = delimiters.SelectMany(delimiter => Candidates(sample, delimiter, layout.HeaderLine)).ToArray();
+        // If one delimiter finds quoted cells in a line, the quotes that another finds inside its cells are not text.
+        var wellQuoted = all.Where(row => !row.HasInnerQuote && row.Names.Length > 1).Select(row => row.Line).ToHashSet();
+        var rows = all.Where(row => !row.HasInnerQuote || !wellQuoted.Contains(row.Line))
             .OrderBy(row => row.Line).ThenByDescending(row => row.Names.Length).ToArray();
-        if (rows.Length == 0) throw new InvalidDataException("there is no header row");
+        if (rows.Length == 0) throw new InvalidDataException($"there is no header row{OpenQuoteAdvice()}");
         var needed = layout.NeededColumns;
         // A title may consist of the key column's name.
         var match = rows.Where(row => needed.All(row.Has)).MinBy(row => row.Names.Length == 1);
@@ -35,7 +53,7 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
         if (header.WhyUnusable(needed, layout.IsExport) is { } cause)
         {
             var advice = match?.Line > header.Line ? $" (if that is a title, pass --header-line {match.Line})" : "";
-            if (!needed.Any(header.Has)) advice += $"; {NoHeaderAdvice}";
+            if (!needed.Any(header.Has)) advice += $"; {NoHeaderAdvice}{OpenQuoteAdvice()}";
             throw new InvalidDataException($"{cause}; line {header.Line} has: {Fields.List(header.Names)}{advice}");
         }
         if (header.Names.CountBy(name => name).FirstOrDefault(name => name.Value > 1).Key is { } twice)
@@ -44,6 +62,12 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
                 $"the header on line {header.Line} has the column '{twice}' twice; {NoHeaderAdvice}");
         }
         return header;
+
+        string OpenQuoteAdvice()
+        {
+            var isOpen = delimiters.All(delimiter => sample.Read(delimiter).FirstOrDefault() is { HasBadQuote: true });
+            return isOpen ? $"; line 1 opens a quote that no cell's end closes: {CsvRow.NoQuotesAdvice}" : "";
+        }
     }
 
     /// <summary>A warning if the header may be a record, or the first record a title; otherwise null.</summary>
@@ -90,7 +114,11 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
 
     private string? WhyNotRecord(CsvRow row)
     {
-        if (row.HasBadQuote) return "a quote is misplaced or not closed: quote the whole cell, and double its quotes";
+        if (row.HasBadQuote)
+        {
+            return "a quote is misplaced or not closed: quote the whole cell, and double its quotes; "
+                + CsvRow.NoQuotesAdvice;
+        }
         if (!row.Fills(Names.Length))
         {
             var source = IsGiven ? "--columns" : "the header";
@@ -152,13 +180,16 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
         where split.Delimiter == row.Delimiter || split.Names.Length > 1
         select above).FirstOrDefault();
 
-    private static IEnumerable<CsvHeader> Candidates(string head, string delimiter, int? line) =>
-        from row in CsvRow.Read(new StringReader(head), delimiter, trims: true)
+    private static IEnumerable<CsvHeader> Candidates(CsvSample sample, string delimiter, int? line) =>
+        from row in sample.Read(delimiter)
             .Where(row => !row.IsEmpty && (line is null || row.Line == line)).Take(CsvSample.MaxRows)
-        where !row.HasBadQuote
+        where sample.IsEvidence(row)
         let names = row.Cells.Select(Trim).Reverse().SkipWhile(string.IsNullOrEmpty).Reverse()
             .Select((name, i) => name.Length > 0 ? name : Unnamed(i))
-        select new CsvHeader(row.Line, delimiter, [.. names], HasPadding(row, delimiter));
+        select new CsvHeader(row.Line, delimiter, [.. names], HasPadding(row, delimiter))
+        {
+            HasInnerQuote = row.HasInnerQuote,
+        };
 
     private static string Trim(string name) => name.TrimStart('\uFEFF').Trim();
 

@@ -2,18 +2,38 @@ namespace Dynamo.Cli.Bulk;
 
 /// <summary>The first rows of a CSV file, which must reveal the delimiter if the file has no header.</summary>
 /// <param name="IsCut">The file may go on after the text, so its last row may be incomplete.</param>
-internal sealed record CsvSample(string Text, bool IsCut)
+/// <param name="HasQuoting">See <see cref="FileLayout.HasQuoting"/>.</param>
+internal sealed record CsvSample(string Text, bool IsCut, bool HasQuoting)
 {
     public const int MaxBytes = 256 << 10;
     public const int MaxRows = 20;
     public static readonly string[] Delimiters = [",", ";", "\t", "|"];
 
+    /// <summary>
+    /// Leaves out the rows with a quote inside an unquoted cell. A wrong delimiter gives such rows, as a comma does
+    /// for <c>1;"a,b"</c>, so they are evidence only where no other rows decide.
+    /// </summary>
+    public bool IsStrict { get; init; }
+
     /// <summary>The complete rows that are neither empty nor badly quoted.</summary>
-    public CsvRow[] Rows(string delimiter) =>
-        [.. CompleteRows(delimiter).Take(MaxRows).Where(row => !row.HasBadQuote)];
+    public CsvRow[] Rows(string delimiter) => [.. CompleteRows(delimiter).Take(MaxRows).Where(IsEvidence)];
+
+    /// <summary>All rows, of which the last may be incomplete.</summary>
+    public IEnumerable<CsvRow> Read(string delimiter) =>
+        CsvRow.Read(new StringReader(Text), delimiter, trims: true, HasQuoting);
+
+    /// <summary>Whether the row can reveal the delimiter or the header.</summary>
+    public bool IsEvidence(CsvRow row) => !row.HasBadQuote && !(IsStrict && row.HasInnerQuote);
 
     /// <exception cref="InvalidDataException">The rows leave the delimiter in doubt.</exception>
     public string DelimiterFor(int columns)
+    {
+        var strict = this with { IsStrict = true };
+        var fits = Delimiters.SelectMany(strict.Rows).Any(row => row.Fills(columns));
+        return (fits ? strict : this).ChooseDelimiter(columns);
+    }
+
+    private string ChooseDelimiter(int columns)
     {
         if (IsCut && Array.Exists(Delimiters, delimiter => !CompleteRows(delimiter).Any()))
         {
@@ -50,7 +70,7 @@ internal sealed record CsvSample(string Text, bool IsCut)
     }
 
     private IEnumerable<CsvRow> CompleteRows(string delimiter) =>
-        CsvRow.Read(new StringReader(Text), delimiter, trims: true).SkipLast(IsCut ? 1 : 0).Where(row => !row.IsEmpty);
+        Read(delimiter).SkipLast(IsCut ? 1 : 0).Where(row => !row.IsEmpty);
 
     private static string NameOf(string delimiter) => delimiter == "\t" ? "tab" : $"'{delimiter}'";
 }

@@ -24,6 +24,9 @@ internal sealed record FileLayout(params string[] Key)
 
     public int? HeaderLine { get; init; }
 
+    /// <summary>False: every quote in a CSV file is text, so no cell has a delimiter or a line end.</summary>
+    public bool HasQuoting { get; init; } = true;
+
     /// <summary>The names of the columns of a CSV file without a header. None: the file has a header.</summary>
     public string[] Columns { get; init; } = [];
 

@@ -42,7 +42,8 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
         if (format == FileFormat.Csv)
         {
             if (layout.Array is not null) throw new InvalidDataException("--array applies to JSON, but this is CSV");
-            return Bounded(ReadCsv(), "is a quote not closed?");
+            var advice = layout.HasQuoting ? $"is a quote not closed? ({CsvRow.NoQuotesAdvice})" : "is a line end missing?";
+            return Bounded(ReadCsv(), advice);
         }
         if (layout.Columns is not []) throw new InvalidDataException("--columns applies to CSV, but this is JSON");
         const string notClosed = "is a quote or bracket not closed?";
@@ -149,7 +150,8 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
 
     private IEnumerable<Row> ReadCsv()
     {
-        var sample = new CsvSample(input.Head(CsvSample.MaxBytes), IsCut: input.HasAtLeast(CsvSample.MaxBytes));
+        var sample = new CsvSample(
+            input.Head(CsvSample.MaxBytes), IsCut: input.HasAtLeast(CsvSample.MaxBytes), layout.HasQuoting);
         var header = CsvHeader.Find(sample, layout);
         if (header.Names.Any(name => name.Contains(TextInput.Undecodable)))
             throw new InvalidDataException($"the header is {WrongEncoding()}");
@@ -157,7 +159,7 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
         var (isComplete, hasSortColumn) = (header.IsCompleteExport(), header.HasSortColumn());
         if (layout.IsExport && header.Has(Fields.Sort) && !hasSortColumn)
             warn($"the column 'sort' is ignored; if it holds sort keys, rename 'siblings' to '{Fields.OtherSiblings}'");
-        foreach (var row in CsvRow.Read(input.Reader, header.Delimiter, trims: header.IsPadded))
+        foreach (var row in CsvRow.Read(input.Reader, header.Delimiter, trims: header.IsPadded, layout.HasQuoting))
         {
             input.BeginRecord();
             if (!row.IsEmpty && row.Line < header.Line) warn($"line {row.Line}: skipped, as the header is on line {header.Line}");

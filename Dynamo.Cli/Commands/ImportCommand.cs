@@ -42,6 +42,9 @@ internal sealed class ImportCommand
     private readonly Option<string?> _delimiter =
         Text("--delimiter", "The CSV delimiter, or 'tab'. Comma, semicolon, tab and vertical bar are detected.");
 
+    private readonly Option<bool> _noQuotes =
+        CommandLine.Flag("--no-quotes", "The CSV file uses no quoting, so a quote at the start of a cell is text too.");
+
     private readonly Option<int?> _headerLine =
         CommandLine.Number("--header-line", "The line of the CSV header. Default: detected.");
 
@@ -73,7 +76,7 @@ internal sealed class ImportCommand
         var command = new Command("import", description) { _files };
         Option[] options =
         [
-            _key, _keySeparator, .. _sort.All, _value, _array, _bucket, _delimiter, _headerLine, _columns,
+            _key, _keySeparator, .. _sort.All, _value, _array, _bucket, _delimiter, _noQuotes, _headerLine, _columns,
             _encoding, _ttl, _maxErrors, _w,
         ];
         foreach (var option in options) command.Options.Add(option);
@@ -125,6 +128,7 @@ internal sealed class ImportCommand
         Value = parsed.GetValue(_value),
         Array = parsed.GetValue(_array),
         Delimiter = parsed.GetValue(_delimiter) switch { "tab" or @"\t" => "\t", var other => other },
+        HasQuoting = !parsed.GetValue(_noQuotes),
         HeaderLine = parsed.GetValue(_headerLine),
         Columns = parsed.GetValue(_columns)?.Split(',', StringSplitOptions.TrimEntries) ?? [],
     };

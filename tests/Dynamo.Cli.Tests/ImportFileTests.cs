@@ -130,7 +130,7 @@ public sealed partial class ImportFileTests
     [InlineData("{\"users\":[", "{\"id\":1},", "line 1", "name that field with --array")]
     [InlineData("{\n\"users\":[", "{\"id\":1},\n", "record 1", "name that field with --array")]
     [InlineData("[{\"id\":1},{\"id\":\"", "text ", "record 2", "is a quote or bracket not closed?")]
-    [InlineData("id,v\n1,\"a\nb\"\n2,\"open\n", "3,text\n", "line 4", "is a quote not closed?")]
+    [InlineData("id,v\n1,\"a\nb\"\n2,\"open\n", "3,text\n", "line 4", "uses no quoting, pass --no-quotes)")]
     public void A_huge_record_is_refused_early_with_its_place(string start, string repeated, string place, string advice)
     {
         var text = new StringBuilder(start).Insert(start.Length, repeated, (22 << 20) / repeated.Length).ToString();
