@@ -43,12 +43,8 @@ internal sealed class BrowseRoutes(NodeAccess node)
     {
         _ = new QueryText(http.Request);
         var cluster = await node.Admin.ClusterAsync(node.Self, node.Timeout, http.RequestAborted);
-        var feeds = node.Admin.FeedsAsync(node.Self, node.Timeout, http.RequestAborted);
         var sizes = await node.Admin.AllBucketSizesAsync(cluster, node.Timeout, http.RequestAborted);
-        var configured = cluster.Directory.State.Buckets.Keys.Concat((await feeds).Select(feed => feed.Bucket));
         var buckets = BucketUsage.Of(cluster, sizes)
-            .UnionBy(configured.Select(name => new BucketUsage(name, 0, 0)), b => b.Bucket)
-            .OrderBy(usage => usage.Bucket, StringComparer.Ordinal)
             .Select(usage => BucketSizeDocument.Of(
                 usage, cluster.Bucket(usage.Bucket).Options, cluster.FeedRetentionOf(usage.Bucket),
                 IndexBucket.Is(usage.Bucket, cluster.Directory.State, cluster.Name),

@@ -12,6 +12,23 @@ public sealed class StoreCommandsTests : IDisposable
     public void Dispose() => _dynamo.Dispose();
 
     [Fact]
+    public async Task The_table_of_buckets_has_the_empty_ones_with_options_and_not_the_entries_of_indexes()
+    {
+        var up = await _dynamo.RunAsync("up", "--nodes", "1", "-d", "--engine", "memory", "--port", $"{Cli.FreePorts(1)}");
+        Assert.True(up.Status == 0, up.Errors);
+        await AdminAsync("bucket", "names", "--linearizable", "on");
+        await AdminAsync("bucket", "orders", "--protected", "on");
+        await AdminAsync("index", "users", "city", "--path", "city");
+        await Waiting.UntilAsync(async () => (await AdminAsync("buckets", "--json")).Contains("indexes.dynamo"), Limit);
+
+        var table = await AdminAsync("buckets");
+
+        Assert.Matches(@"(?s)names\W+\d\W+0\W.*linearizable.*orders.*users.*the entries of indexes take", table);
+        Assert.DoesNotContain("indexes.dynamo", table);
+        Assert.Matches("""\{"bucket":"indexes.dynamo",.*"indexEntries":true\}""", await AdminAsync("buckets", "--json"));
+    }
+
+    [Fact]
     public async Task A_bucket_dropped_while_a_node_is_down_stays_dropped_and_compaction_returns_its_space()
     {
         var up = await _dynamo.RunAsync(

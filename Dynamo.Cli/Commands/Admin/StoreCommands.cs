@@ -6,6 +6,7 @@ using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 
@@ -75,22 +76,28 @@ internal static partial class StoreCommands
             var sizes = await call.Admin.AllBucketSizesAsync(cluster, call.Timeout, call.Cancellation);
             var table = Tables.New(
                 ("bucket", false), ("n", true), ("keys", true), ("bytes", true), ("conflicts", false));
+            var entryBytes = 0L;
             foreach (var (name, keys, bytes) in BucketUsage.Of(cluster, sizes))
             {
                 var options = cluster.Bucket(name).Options;
                 var (n, isLinearizable) = (options.Quorum.N, cluster.Directory.State.IsLinearizable(name));
                 var conflicts = isLinearizable ? "linearizable" : ConflictWords.Of(options.Conflicts);
-                if (!call.IsJson) table.Add(name, $"{n}", $"{keys}", Human.Bytes(bytes), conflicts);
-                else JsonLine.Print(json =>
+                var holdsEntries = IndexBucket.Is(name, cluster.Directory.State, cluster.Name);
+                if (holdsEntries) entryBytes += bytes;
+                else table.Add(name, $"{n}", $"{keys}", Human.Bytes(bytes), conflicts);
+                if (call.IsJson) JsonLine.Print(json =>
                 {
                     json.WriteString("bucket", name);
                     json.WriteNumber("n", n);
                     json.WriteNumber("keys", keys);
                     json.WriteNumber("bytes", bytes);
                     if (isLinearizable) json.WriteBoolean("linearizable", value: true);
+                    if (holdsEntries) json.WriteBoolean("indexEntries", value: true);
                 });
             }
             if (!call.IsJson) Tables.Print(table);
+            if (!call.IsJson && entryBytes > 0)
+                await Console.Out.WriteLineAsync($"the entries of indexes take another {Human.Bytes(entryBytes)}");
             UnreachedNodes.Warn(sizes.Skipped, "the sizes are estimated from the other nodes");
             return sizes.Skipped.Length == 0 ? ExitCodes.Done : ExitCodes.Failed;
         });
