@@ -5,7 +5,7 @@ namespace Dynamo.Client.Documents;
 
 /// <summary>A declared index; see <see cref="IndexInfo"/>.</summary>
 /// <remarks><c>State</c>: building, current or behind. <c>Unreadable</c>: counted up to 1000. <c>Note</c>: says that
-/// no record has the field, or names a field that differs in case.</remarks>
+/// no record has the field, names a field that differs in case, or says that numbers sort as text.</remarks>
 internal sealed record IndexDocument(
     string Bucket, string Index, string Path, bool IgnoreCase, string? SortPath, string? SortType, string State,
     long KeysRead, long? LagMs, int Unreadable, IReadOnlyList<string> Followers, string? Failure, string? Note = null)

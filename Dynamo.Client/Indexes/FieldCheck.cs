@@ -4,8 +4,8 @@ using Dynamo.Protocol;
 namespace Dynamo.Client.Indexes;
 
 /// <summary>
-/// Checks that some record has the field of each declared index of one bucket (docs/decisions/indexes.md). It reads a
-/// bounded sample by ordinary requests, so its cost does not grow with the bucket.
+/// Checks that some record has the field of each declared index of one bucket, and that no index sorts numbers as text
+/// (docs/decisions/indexes.md). It reads a bounded sample by ordinary requests, so its cost does not grow with the bucket.
 /// </summary>
 internal sealed class FieldCheck(DynamoClient client, ClusterDirectory here, string bucket, CancellationToken stop)
 {
@@ -15,6 +15,9 @@ internal sealed class FieldCheck(DynamoClient client, ClusterDirectory here, str
 
     // By path: how the sampled records spell it.
     private readonly Dictionary<string, SortedSet<string>> _spellings = [];
+
+    // By the name of each index that sorts as text.
+    private readonly Dictionary<string, TextSortSample> _textSorts = [];
     private int _sampled;
 
     /// <inheritdoc cref="RequestSettings.Party"/>
@@ -27,20 +30,31 @@ internal sealed class FieldCheck(DynamoClient client, ClusterDirectory here, str
     /// <exception cref="DynamoException">The records or the entries cannot be read.</exception>
     public async IAsyncEnumerable<(string Index, string Note)> RunAsync(IReadOnlyList<IndexGeneration> indexes)
     {
-        foreach (var index in indexes) _spellings[index.Declaration!.Path] = new(StringComparer.Ordinal);
+        foreach (var index in indexes)
+        {
+            _spellings[index.Declaration!.Path] = new(StringComparer.Ordinal);
+            if (index.Declaration is { SortPath: { } sortPath, SortType: IndexSortType.Text })
+                _textSorts[index.Name] = new(sortPath);
+        }
         var isWhole = await SampleAsync().ConfigureAwait(false);
-        foreach (var index in indexes.Where(index => !IsFound(index.Declaration!.Path)))
-            if (await NoteAsync(index, isWhole).ConfigureAwait(false) is { } note) yield return (index.Name, note);
+        foreach (var index in indexes)
+        {
+            var note = IsFound(index.Declaration!.Path) ? null : await NoteAsync(index, isWhole).ConfigureAwait(false);
+            note ??= _textSorts.GetValueOrDefault(index.Name)?.Note;
+            if (note is not null) yield return (index.Name, note);
+        }
     }
+
+    private bool IsDecided => _spellings.Keys.All(IsFound) && _textSorts.Values.All(sort => sort.IsDecided);
 
     private bool IsFound(string path) => _spellings[path].Contains(path);
 
-    /// <summary>Reads records until each path is found, or the sample is full.</summary>
+    /// <summary>Reads records until each path is found and each sort field is judged, or the sample is full.</summary>
     /// <returns>The sample has all records of the bucket.</returns>
     private async Task<bool> SampleAsync()
     {
         string? token = "";
-        while (token is not null && _sampled < SampleSize && !_spellings.Keys.All(IsFound))
+        while (token is not null && _sampled < SampleSize && !IsDecided)
         {
             // The first record usually has all fields, and a short page asks few partitions.
             var size = _sampled == 0 ? 1 : SampleSize - _sampled;
@@ -58,6 +72,8 @@ internal sealed class FieldCheck(DynamoClient client, ClusterDirectory here, str
         _sampled++;
         foreach (var (path, spellings) in _spellings.Where(known => !IsFound(known.Key)))
             spellings.UnionWith(record.Values.SelectMany(value => FieldSpellings.Of(path, value)));
+        foreach (var sort in _textSorts.Values)
+            foreach (var value in record.Values) sort.Add(value);
     }
 
     private async Task<string?> NoteAsync(IndexGeneration index, bool isWhole)

@@ -43,6 +43,19 @@ public sealed class IndexNoteTests(HttpNode node) : IClassFixture<HttpNode>
         Assert.Null(NoteIn((await node.GetAsync("/admin/status?timeout=60s")).Json, "late"));
     }
 
+    [Theory]
+    [InlineData("text", "the sort field orders holds numbers, which sort as text (10 before 9) without --sort-type number")]
+    [InlineData("number", null)]
+    public async Task Numbers_that_sort_as_text_get_a_note(string sortType, string? note)
+    {
+        await FillAsync(sortType, 5, Exact);
+        await PutAsync(sortType, await LastListedKeyAsync(sortType), """{"State":"open","orders":9}""");
+        var declaration = JsonContent.Create(new { path = "State", sortPath = "orders", sortType });
+        Assert.Equal(200, (await node.SendAsync("PUT", $"/admin/buckets/{sortType}/indexes/state", declaration)).Status);
+
+        Assert.Equal(note, NoteIn((await node.GetAsync($"/buckets/{sortType}/indexes?timeout=30s")).Json, sortType));
+    }
+
     [Fact]
     public async Task A_missing_index_is_refused_with_the_names_of_the_declared_ones()
     {
