@@ -62,8 +62,10 @@ public sealed class DeclaredIndex<T>
 {
     private readonly DynamoBucket<T> _bucket;
     private readonly DeclaredIndex _index;
+    private readonly ExpectedIndex? _expected;
 
-    internal DeclaredIndex(DynamoBucket<T> bucket, DeclaredIndex index) => (_bucket, _index) = (bucket, index);
+    internal DeclaredIndex(DynamoBucket<T> bucket, DeclaredIndex index, ExpectedIndex? expected) =>
+        (_bucket, _index, _expected) = (bucket, index, expected);
 
     /// <inheritdoc cref="DeclaredIndex.FindAsync"/>
     public IAsyncEnumerable<IndexMatch<T>> FindAsync(IndexQuery query, CancellationToken cancellation = default)
@@ -80,12 +82,32 @@ public sealed class DeclaredIndex<T>
     public async Task<IndexPage<T>> FindPageAsync(
         IndexQuery query, string token = "", CancellationToken cancellation = default)
     {
-        var ((items, next), index) = await _index.ReadPageAsync(query, token, cancellation).ConfigureAwait(false);
+        var ((items, next), index) = await ReadPageAsync(query, token, cancellation).ConfigureAwait(false);
         return new IndexPage<T>([.. items.Select(item => MatchOf(item, query, index)).OfType<IndexMatch<T>>()], next);
     }
 
     /// <inheritdoc cref="DeclaredIndex.StatusAsync"/>
     public Task<IndexStatus> StatusAsync(CancellationToken cancellation = default) => _index.StatusAsync(cancellation);
+
+    private async Task<(QueryPage Page, FieldDefinition Index)> ReadPageAsync(
+        IndexQuery query, string token, CancellationToken cancellation)
+    {
+        try
+        {
+            var read = await _index.ReadPageAsync(query, token, cancellation).ConfigureAwait(false);
+            _expected?.Require(read.Index.Declaration);
+            return read;
+        }
+        catch (DynamoBadRequestException e)
+            when (_expected is not null && e.Field is "prefix" or "from" or "above" or "to" or "below")
+        {
+            // Another sort field may be why the bound is refused. Only a page tells the cluster's declaration.
+            var unbounded = new IndexQuery(query.Term) { Limit = 1, Timeout = query.Timeout };
+            var (_, index) = await _index.ReadPageAsync(unbounded, "", cancellation).ConfigureAwait(false);
+            _expected.Require(index.Declaration);
+            throw;
+        }
+    }
 
     private IndexMatch<T>? MatchOf(DynamoItem item, IndexQuery query, FieldDefinition index)
     {

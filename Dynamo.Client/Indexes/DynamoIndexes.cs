@@ -45,9 +45,17 @@ public static class DynamoIndexes
     }
 
     /// <inheritdoc cref="DeclaredIndex(DynamoClient, string, string)"/>
+    /// <remarks>
+    /// If the bucket is injected and declares this index, a lookup fails with the code no-index while the cluster's
+    /// index of that name would give other results.
+    /// </remarks>
     /// <typeparam name="T">The type of the values.</typeparam>
-    public static DeclaredIndex<T> DeclaredIndex<T>(this DynamoBucket<T> bucket, string name) =>
-        new(bucket, bucket.Client.DeclaredIndex(bucket.Name, name));
+    public static DeclaredIndex<T> DeclaredIndex<T>(this DynamoBucket<T> bucket, string name)
+    {
+        var index = bucket.Client.DeclaredIndex(bucket.Name, name);
+        var isDeclared = bucket.Needs is not null && bucket.Needs.Indexes.ContainsKey(name);
+        return new(bucket, index, isDeclared ? new(bucket.Name, name, bucket.Needs!.Indexes[name]) : null);
+    }
 
     /// <summary>
     /// Adds an index of the program's <see cref="DynamoBucket{T}"/>, for <c>[FromKeyedServices(name)]</c>, and a hosted

@@ -14,12 +14,14 @@ public sealed class BucketNeeds
     public bool Linearizable { get; init; }
 
     /// <summary>The bucket's conflict mode. Data types and conflict resolvers need siblings.</summary>
+    /// <remarks>A linearizable bucket has no conflicts, so it meets this need only beside <see cref="Linearizable"/>.</remarks>
     public ConflictMode? Conflicts { get; init; }
 
     /// <summary>The bucket has a change feed with at least this retention, from 10 seconds to 365 days.</summary>
     public TimeSpan? Feed { get; init; }
 
-    /// <summary>The indexes that the cluster keeps, by name.</summary>
+    /// <summary>The indexes that the cluster keeps, by name. A path has the stored names, such as camelCase ones.</summary>
+    /// <remarks>A lookup through the injected typed bucket fails if the cluster's index would give other results.</remarks>
     public IDictionary<string, IndexDeclaration> Indexes { get; } =
         new SortedDictionary<string, IndexDeclaration>(StringComparer.Ordinal);
 
@@ -47,4 +49,5 @@ public sealed class BucketNeeds
 /// <param name="Name">The bucket's name.</param>
 /// <param name="Needs">Valid.</param>
 /// <param name="ValueType">Null: no typed bucket is registered.</param>
-internal sealed record DeclaredBucket(string Name, BucketNeeds Needs, Type? ValueType);
+/// <param name="StoredNames">Null: the bucket has none of our JSON codecs.</param>
+internal sealed record DeclaredBucket(string Name, BucketNeeds Needs, Type? ValueType, StoredNames? StoredNames);

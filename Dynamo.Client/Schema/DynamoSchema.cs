@@ -35,13 +35,13 @@ public static class DynamoSchema
         IConflictResolver<T>? resolver = null)
     {
         ArgumentNullException.ThrowIfNull(codec);
-        Declare(services, name, needs ?? new(), typeof(T));
+        Declare(services, name, needs ?? new(), typeof(T), StoredNames.Of(codec));
         RefuseToReplace<T>(services, name);
         services.AddKeyedSingleton(name, (provider, _) =>
         {
             var client = provider.GetService<IDynamoClient>() ?? provider.GetRequiredService<DynamoClient>();
             var bucket = client.Bucket(name, codec, resolver);
-            return needs is { Linearizable: true } ? bucket.RequireLinearizable() : bucket;
+            return needs is null ? bucket : bucket.Requiring(needs);
         });
         return services.AddSingleton(OnlyBucketOf<T>);
     }
@@ -55,21 +55,21 @@ public static class DynamoSchema
     public static IServiceCollection AddDynamoBucket(this IServiceCollection services, string name, BucketNeeds needs)
     {
         ArgumentNullException.ThrowIfNull(needs);
-        Declare(services, name, needs, valueType: null);
+        Declare(services, name, needs, valueType: null, storedNames: null);
         return services;
     }
 
     /// <summary>
-    /// Sets each option of the declared buckets that was never set. It drops, rebuilds and changes nothing, and in a
-    /// linked cluster or while a member is absent it only reports. Call it in development, in tests, or in one
-    /// deployment job with the right to administer.
+    /// Sets each option of the declared buckets that is known never to have been set, and lengthens the hour of feed
+    /// that an index has turned on. It drops and rebuilds nothing, and in a linked cluster or while a member is absent
+    /// it only reports. Call it in development, in tests, or in one deployment job with the right to administer.
     /// </summary>
     /// <remarks>
     /// After a disaster, restore first. Otherwise an empty linearizable bucket grants names that are taken.
     /// </remarks>
     /// <param name="services">The program's services. The host need not be started.</param>
     /// <param name="cancellation">Cancels the wait. A step that has begun may still take effect.</param>
-    /// <returns>The differences that remain, each with its reason. Empty: the cluster meets all needs.</returns>
+    /// <returns>The differences at its end, each with its reason. Empty: the cluster meets all needs.</returns>
     /// <exception cref="DynamoUnavailableException">No node responds.</exception>
     /// <exception cref="InvalidOperationException">No <see cref="DynamoClient"/> is registered.</exception>
     public static Task<IReadOnlyList<BucketDifference>> SetUpDynamoBucketsAsync(
@@ -81,7 +81,8 @@ public static class DynamoSchema
             .RunAsync([.. services.GetServices<DeclaredBucket>()]);
     }
 
-    private static void Declare(IServiceCollection services, string name, BucketNeeds needs, Type? valueType)
+    private static void Declare(
+        IServiceCollection services, string name, BucketNeeds needs, Type? valueType, StoredNames? storedNames)
     {
         ArgumentNullException.ThrowIfNull(name);
         if (needs.WhyInvalid(name) is { } reason)
@@ -91,7 +92,7 @@ public static class DynamoSchema
         // A second typed bucket would replace the first, and with it the requirement of a linearizable bucket.
         if (declared.Exists(bucket => bucket.Name == name))
             throw new ArgumentException($"bucket {name} is declared twice", nameof(name));
-        services.AddSingleton(new DeclaredBucket(name, needs, valueType));
+        services.AddSingleton(new DeclaredBucket(name, needs, valueType, storedNames));
         if (declared.Count > 0) return;
         services.AddSingleton(provider =>
             new SchemaCheck(

@@ -16,6 +16,9 @@ internal sealed class SchemaSetUp(DynamoClient client, ILogger log, Cancellation
 
     private readonly DynamoAdmin _admin = DynamoAdmin.In(client.Actors);
 
+    // Why each need was left unmet.
+    private readonly Dictionary<(string Bucket, string Subject), string> _reasons = [];
+
     /// <returns>The differences that remain.</returns>
     public async Task<IReadOnlyList<BucketDifference>> RunAsync(IReadOnlyList<DeclaredBucket> buckets)
     {
@@ -23,12 +26,12 @@ internal sealed class SchemaSetUp(DynamoClient client, ILogger log, Cancellation
         var spread = new StateSpread(_admin.Nodes, contact, client.Timeout, cancellation) { ReadsLinks = true };
         var cluster = await spread.UntilAsync(Agree, CommandTimeout).ConfigureAwait(false);
         var whyStopped = WhyOnlyReports(cluster, spread.Unreached);
-        List<BucketDifference> remaining = [];
-        foreach (var bucket in buckets)
-            remaining.AddRange(await SetUpAsync(contact, bucket, cluster, whyStopped).ConfigureAwait(false));
+        foreach (var bucket in buckets) await SetUpAsync(contact, bucket, cluster, whyStopped).ConfigureAwait(false);
+        // Another set-up or an operator may have changed a bucket meanwhile.
+        var latest = await _admin.DirectoryAsync(contact, CommandTimeout, cancellation).ConfigureAwait(false);
+        List<BucketDifference> remaining = [.. buckets.SelectMany(bucket => UnmetNeed.Of(bucket, latest)).Select(Explained)];
         foreach (var difference in remaining) log.LogWarning("{Difference}", difference);
         // The program's next request and health check must not wait for the client's refresh.
-        var latest = await _admin.DirectoryAsync(contact, CommandTimeout, cancellation).ConfigureAwait(false);
         await client.AdoptAsync(latest, cancellation).ConfigureAwait(false);
         return remaining;
 
@@ -56,10 +59,17 @@ internal sealed class SchemaSetUp(DynamoClient client, ILogger log, Cancellation
         throw new DynamoUnavailableException("no bucket was set up, because no node responds that has met its cluster");
     }
 
-    private async Task<List<BucketDifference>> SetUpAsync(
+    private BucketDifference Explained(UnmetNeed need)
+    {
+        var difference = need.Difference;
+        var reason = _reasons.GetValueOrDefault(
+            (difference.Bucket, need.Subject), "another command changed it during the set-up");
+        return difference with { Description = $"{difference.Description} (not set up: {reason})" };
+    }
+
+    private async Task SetUpAsync(
         NodeAddress contact, DeclaredBucket bucket, ClusterDirectory cluster, string? whyStopped)
     {
-        List<BucketDifference> remaining = [];
         foreach (var need in UnmetNeed.Of(bucket, cluster))
         {
             var reason = whyStopped ?? need.WhyKept;
@@ -72,11 +82,9 @@ internal sealed class SchemaSetUp(DynamoClient client, ILogger log, Cancellation
                 // Any other option would keep the next set-up from making the bucket linearizable.
                 (reason, whyStopped) = (e.Message, "an earlier step for the bucket has failed");
             }
-            var difference = need.Difference;
-            if (reason is null) log.LogInformation("Ran {Command}", difference.Command);
-            else remaining.Add(difference with { Description = $"{difference.Description} (not set up: {reason})" });
+            if (reason is null) log.LogInformation("Ran {Command}", need.Difference.Command);
+            else _reasons[(bucket.Name, need.Subject)] = reason;
         }
-        return remaining;
     }
 
     /// <returns>Why the need is left unmet; null: it is met now.</returns>

@@ -24,6 +24,9 @@ public sealed class DynamoBucket<T>
 
     internal IDynamoClient Client => _client;
 
+    /// <summary>What the program has declared for the bucket. Null: it is not a declared bucket.</summary>
+    internal Schema.BucketNeeds? Needs { get; private init; }
+
     private bool RequiresLinearizable { get; init; }
 
     /// <summary>
@@ -33,7 +36,11 @@ public sealed class DynamoBucket<T>
     /// var names = dynamo.Bucket("names", DynamoCodec.Text).RequireLinearizable();
     /// </code></example>
     public DynamoBucket<T> RequireLinearizable() =>
-        new(_client, Name, _codec, _resolver, _sort) { RequiresLinearizable = true };
+        new(_client, Name, _codec, _resolver, _sort) { RequiresLinearizable = true, Needs = Needs };
+
+    /// <summary>A view whose requests and lookups fail unless the cluster has what they rely on.</summary>
+    internal DynamoBucket<T> Requiring(Schema.BucketNeeds needs) =>
+        new(_client, Name, _codec, _resolver, _sort) { RequiresLinearizable = needs.Linearizable, Needs = needs };
 
     /// <summary>The items of a key: values with sort keys, which a query reads in order.</summary>
     /// <param name="key">At least 1 byte of UTF-8.</param>

@@ -49,8 +49,8 @@ internal static class FieldSpellings
         }
     }
 
-    // A field's own name may contain dots.
-    private static bool BeginsWith(string path, string name) =>
+    /// <summary>The path begins with the field, in any case. A field's own name may contain dots.</summary>
+    public static bool BeginsWith(string path, string name) =>
         name != "" && path.StartsWith(name, StringComparison.OrdinalIgnoreCase)
         && (path.Length == name.Length || path[name.Length] == '.');
 }

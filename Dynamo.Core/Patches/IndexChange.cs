@@ -9,9 +9,11 @@ internal static class IndexChange
 {
     public const int MaxIndexes = 100;
 
+    /// <summary>The retention of the feed that an index turns on.</summary>
+    public const long FeedRetentionMs = 3_600_000;
+
     // A dropped index keeps its register, so that its generation is never reused.
     private const int MaxNames = 1000;
-    private const long FeedRetentionMs = 3_600_000;
 
     /// <returns>The state after the change, and the reason why it is refused; null: it is accepted.</returns>
     public static (ClusterState State, string? Refused) Set(

@@ -18,7 +18,7 @@ using Microsoft.Extensions.Logging;
 namespace Dynamo.Client.Tests;
 
 /// <summary>Declared buckets: their check, and their set-up.</summary>
-public sealed class SchemaTests(OneNode node) : IClassFixture<OneNode>
+public sealed partial class SchemaTests(OneNode node) : IClassFixture<OneNode>
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly IndexDeclaration City =
@@ -67,6 +67,7 @@ public sealed class SchemaTests(OneNode node) : IClassFixture<OneNode>
         await admin.DeclareIndexAsync(contact, "indexed", "city", new("city"), Timeout);
         await admin.DeclareIndexAsync(contact, "indexed", "dropped", new("city"), Timeout);
         await admin.DropIndexAsync(contact, "indexed", "dropped", Timeout);
+        await admin.SetFeedAsync(contact, "indexed", TimeSpan.FromHours(2), Timeout);
         await admin.SetFeedAsync(contact, "feed-off", TimeSpan.FromHours(1), Timeout);
         await admin.SetFeedAsync(contact, "feed-off", retention: null, Timeout);
         await node.Client.OverwriteAsync(new("k", "claimed"), "v"u8.ToArray());
@@ -88,7 +89,7 @@ public sealed class SchemaTests(OneNode node) : IClassFixture<OneNode>
 
         string[] reasons =
         [
-            "has options already", "has options already", "of 1h, and needs 1d (not set up: it was set before",
+            "has options already", "has options already", "of 2h, and needs 1d (not set up: it was set before",
             "on city, and needs it on home town", "no index dropped (not set up: it was set before",
             "feed was turned off",
             "needs an empty bucket", "an earlier step", "has keys",
@@ -304,6 +305,9 @@ public sealed class SchemaTests(OneNode node) : IClassFixture<OneNode>
     {
         private readonly BlockingCollection<string> _lines = [];
 
+        /// <summary>Runs in the call that logs a line.</summary>
+        public Action<string>? OnLine { get; init; }
+
         public string Take() => _lines.TryTake(out var line, Given.Long) ? line : "no line";
 
         public ILogger CreateLogger(string categoryName) =>
@@ -317,8 +321,12 @@ public sealed class SchemaTests(OneNode node) : IClassFixture<OneNode>
 
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-            Func<TState, Exception?, string> formatter) =>
-            _lines.Add($"{logLevel}: {formatter(state, exception)}");
+            Func<TState, Exception?, string> formatter)
+        {
+            var line = $"{logLevel}: {formatter(state, exception)}";
+            _lines.Add(line);
+            OnLine?.Invoke(line);
+        }
 
         public void Dispose() => _lines.Dispose();
     }

@@ -1,0 +1,80 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization.Metadata;
+using Dynamo.Client.Typed;
+using Dynamo.Core.Indexes;
+
+namespace Dynamo.Client.Schema;
+
+/// <summary>The names under which one of our JSON codecs stores the members of its type.</summary>
+internal sealed class StoredNames(JsonTypeInfo root)
+{
+    // Ends the walk through a collection whose elements are of its own type.
+    private const int MaxDepth = 64;
+
+    /// <returns>Null: the codec is not one of our JSON codecs.</returns>
+    public static StoredNames? Of<T>(IDynamoCodec<T> codec) => codec switch
+    {
+        DocumentCodec<T> document => new(Contracts<T>.Of(document)),
+        LegacyJsonCodec<T> legacy => new(Contracts<T>.Of(legacy)),
+        _ => null,
+    };
+
+    /// <summary>Corrects the case of an index's path.</summary>
+    /// <returns>The path itself if the codec writes it, or writes nothing that differs from it only in case.</returns>
+    public string Respell(string path)
+    {
+        var spellings = SpellingsIn(root, path, depth: 0).ToList();
+        return spellings.Count == 0 || spellings.Contains(path) ? path : spellings[0];
+    }
+
+    private IEnumerable<string> SpellingsIn(JsonTypeInfo? contract, string path, int depth)
+    {
+        if (depth > MaxDepth) return [];
+        var first = path.Split('.', 2)[0];
+        var isPosition = int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out _);
+        return contract?.Kind switch
+        {
+            JsonTypeInfoKind.Object =>
+                from member in WrittenMembersOf(contract)
+                where FieldSpellings.BeginsWith(path, member.Name)
+                from spelling in Below(member.Name, member.CustomConverter is null ? member.PropertyType : null)
+                select spelling,
+            JsonTypeInfoKind.Enumerable when !isPosition =>
+                SpellingsIn(ContractOf(contract.ElementType), path, depth + 1),
+            JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary => Below(first, contract.ElementType),
+            // A converter or a JSON node may write any name.
+            _ => [path],
+        };
+
+        IEnumerable<string> Below(string name, Type? type)
+        {
+            if (name.Length == path.Length) return [name];
+            var rest = path[(name.Length + 1)..];
+            return SpellingsIn(ContractOf(type), rest, depth + 1).Select(spelling => $"{name}.{spelling}");
+        }
+    }
+
+    private IEnumerable<JsonPropertyInfo> WrittenMembersOf(JsonTypeInfo contract)
+    {
+        var derived = contract.PolymorphismOptions?.DerivedTypes.Select(type => ContractOf(type.DerivedType)) ?? [];
+        return derived.Prepend(contract)
+            .SelectMany(type => type?.Properties ?? [])
+            .Where(member => member.Get is not null && !member.IsExtensionData);
+    }
+
+    private JsonTypeInfo? ContractOf(Type? type)
+    {
+        if (type is null) return null;
+        return root.Options.TryGetTypeInfo(Nullable.GetUnderlyingType(type) ?? type, out var contract) ? contract : null;
+    }
+
+    private static class Contracts<T>
+    {
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_contract")]
+        public static extern ref JsonTypeInfo<T> Of(DocumentCodec<T> codec);
+
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_writing")]
+        public static extern ref JsonTypeInfo<T> Of(LegacyJsonCodec<T> codec);
+    }
+}
