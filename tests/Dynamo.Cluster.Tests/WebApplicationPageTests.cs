@@ -4,49 +4,65 @@ namespace Dynamo.Cluster.Tests;
 
 /// <summary>docs/learn/web-application.md, pasted by a reader: its projects, its responses and its own tests.</summary>
 [Collection(Crowd.Nodes)]
-public sealed class WebApplicationPageTests : IDisposable
+public sealed partial class WebApplicationPageTests : IDisposable
 {
     private static readonly string[] Packages =
         ["Core", "Remoting", "Protocol", "Storage", "Client", "Actors", "Testing"];
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
     private readonly Cli _dynamo = new();
-    private Process? _shop;
+    private readonly List<Process> _shops = [];
 
     [Fact]
     public async Task The_page_does_what_it_says()
     {
-        var port = Cli.FreePorts(4);
-        var up = await _dynamo.RunAsync("up", "--nodes", "3", "-d", "--engine", "memory", "--port", $"{port}");
-        Assert.True(up.Status == 0, up.Errors);
-        var address = $"127.0.0.1:{port + 3}";
-        var page = (await File.ReadAllTextAsync(Path.Combine(TutorialTests.RootOf(), "docs/learn/web-application.md")))
-            .Replace("127.0.0.1:5000", address, StringComparison.Ordinal)
-            .Replace(
-                "127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102",
-                $"{string.Join(',', await _dynamo.AddressesAsync())},Timeout=30s",
-                StringComparison.Ordinal);
+        var address = $"127.0.0.1:{Cli.FreePorts(1)}";
+        var page = (await StartClusterAsync()).Replace("127.0.0.1:5000", address, StringComparison.Ordinal);
         var (commands, transcripts) = (TutorialTests.Blocks(page, "sh"), TutorialTests.Blocks(page, "console"));
         await CreateProjectsAsync(page, commands[0]);
 
-        _shop = _dynamo.Start(
-            ["-c", $"cd web/shop && exec bin/Debug/net10.0/shop --urls http://{address} >../shop.log"], "bash");
+        var shop = StartShop("shop", address);
         var logged = TutorialTests.Blocks(page, "text").Single().Split('\n', StringSplitOptions.RemoveEmptyEntries);
         await Waiting.UntilAsync(() => HasLoggedAsync(logged), Limit);
         await ReplayAsync(transcripts[0]);
         await PasteAsync($"cd web && {commands[1]}");
-        await Waiting.UntilAsync(async () => await PasteAsync($"curl -s {address}/health") == "Healthy", Limit);
+        await Waiting.UntilAsync(async () => await PasteAsync($"curl -s {address}/health/ready") == "Healthy", Limit);
         await ReplayAsync(transcripts[1]);
-        Assert.False(_shop.HasExited);
+        Assert.Equal(0, (await _dynamo.RunAsync("down")).Status);
+        Assert.Equal("503", await PasteAsync($"curl -s -o /dev/null -w '%{{http_code}}' {address}/health/ready"));
+        Assert.Equal("Healthy", await PasteAsync($"curl -s {address}/health/live"));
+        Assert.False(shop.HasExited);
 
         Assert.Contains("Passed!", await PasteAsync($"cd web && {commands[2].TrimEnd()} --no-build"));
     }
 
     public void Dispose()
     {
-        _shop?.Kill();
-        _shop?.Dispose();
+        foreach (var shop in _shops)
+        {
+            shop.Kill();
+            shop.Dispose();
+        }
         _dynamo.Dispose();
+    }
+
+    /// <returns>The page, with the addresses of the nodes.</returns>
+    private async Task<string> StartClusterAsync()
+    {
+        var up = await _dynamo.RunAsync("up", "--nodes", "3", "-d", "--engine", "memory", "--port", $"{Cli.FreePorts(3)}");
+        Assert.True(up.Status == 0, up.Errors);
+        var page = await File.ReadAllTextAsync(Path.Combine(TutorialTests.RootOf(), "docs/learn/web-application.md"));
+        return page.Replace(
+            "127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102",
+            $"{string.Join(',', await _dynamo.AddressesAsync())},Timeout=30s",
+            StringComparison.Ordinal);
+    }
+
+    private Process StartShop(string folder, string address)
+    {
+        var command = $"cd web/{folder} && exec bin/Debug/net10.0/shop --urls http://{address} >../{folder}.log";
+        _shops.Add(_dynamo.Start(["-c", command], "bash"));
+        return _shops[^1];
     }
 
     private async Task CreateProjectsAsync(string page, string commands)
