@@ -19,13 +19,13 @@ public sealed class StoreCommandsTests : IDisposable
         await AdminAsync("bucket", "names", "--linearizable", "on");
         await AdminAsync("bucket", "orders", "--protected", "on");
         await AdminAsync("index", "users", "city", "--path", "city");
-        await Waiting.UntilAsync(async () => (await AdminAsync("buckets", "--json")).Contains("indexes.dynamo"), Limit);
+        await Waiting.UntilAsync(async () => (await AdminAsync("buckets", "--json")).Contains("indexes."), Limit);
 
         var table = await AdminAsync("buckets");
 
         Assert.Matches(@"(?s)names\W+\d\W+0\W.*linearizable.*orders.*users.*the entries of indexes take", table);
-        Assert.DoesNotContain("indexes.dynamo", table);
-        Assert.Matches("""\{"bucket":"indexes.dynamo",.*"indexEntries":true\}""", await AdminAsync("buckets", "--json"));
+        Assert.DoesNotContain("indexes.", table);
+        Assert.Matches("""\{"bucket":"indexes\..*"indexEntries":true\}""", await AdminAsync("buckets", "--json"));
     }
 
     [Fact]
