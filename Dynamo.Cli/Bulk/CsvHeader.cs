@@ -66,7 +66,7 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
         string OpenQuoteAdvice()
         {
             var isOpen = delimiters.All(delimiter => sample.Read(delimiter).FirstOrDefault() is { HasBadQuote: true });
-            return isOpen ? $"; line 1 opens a quote that no cell's end closes: {CsvRow.NoQuotesAdvice}" : "";
+            return isOpen ? $"; a quote in line 1 is misplaced or not closed: {CsvRow.NoQuotesAdvice}" : "";
         }
     }
 

@@ -53,8 +53,9 @@ public static class DynamoIndexes
     public static DeclaredIndex<T> DeclaredIndex<T>(this DynamoBucket<T> bucket, string name)
     {
         var index = bucket.Client.DeclaredIndex(bucket.Name, name);
-        var isDeclared = bucket.Needs is not null && bucket.Needs.Indexes.ContainsKey(name);
-        return new(bucket, index, isDeclared ? new(bucket.Name, name, bucket.Needs!.Indexes[name]) : null);
+        if (bucket.Needs is null || !bucket.Needs.Indexes.TryGetValue(name, out var declaration))
+            return new(bucket, index, expected: null);
+        return new(bucket, index, new ExpectedIndex(bucket.Name, name, declaration));
     }
 
     /// <summary>

@@ -14,7 +14,7 @@ public sealed class BucketNeeds
     public bool Linearizable { get; init; }
 
     /// <summary>The bucket's conflict mode. Data types and conflict resolvers need siblings.</summary>
-    /// <remarks>A linearizable bucket has no conflicts, so it meets this need only beside <see cref="Linearizable"/>.</remarks>
+    /// <remarks>A linearizable bucket meets this need only if <see cref="Linearizable"/> is declared too.</remarks>
     public ConflictMode? Conflicts { get; init; }
 
     /// <summary>The bucket has a change feed with at least this retention, from 10 seconds to 365 days.</summary>

@@ -13,7 +13,8 @@ namespace Dynamo.Client.Tests;
 // A program's declarations meet a cluster that an earlier version or an operator has set up.
 public sealed partial class SchemaTests
 {
-    private static readonly IndexDeclaration ByOrders = new("email") { SortPath = "orders", SortType = IndexSortType.Number };
+    private static readonly IndexDeclaration ByOrders =
+        new("email") { SortPath = "orders", SortType = IndexSortType.Number };
 
     [Fact]
     public async Task A_lookup_fails_if_the_clusters_index_would_give_other_results()
@@ -48,8 +49,9 @@ public sealed partial class SchemaTests
 
         async Task<List<string>> FindAsync(string declaredName, IndexDeclaration declared, IndexQuery lookup)
         {
+            var needs = new BucketNeeds { Indexes = { [declaredName] = declared } };
             await using var services = new ServiceCollection().AddSingleton<IDynamoClient>(node.Client)
-                .AddDynamoBucket("accounts", DynamoCodec.Document<Account>(), new() { Indexes = { [declaredName] = declared } })
+                .AddDynamoBucket("accounts", DynamoCodec.Document<Account>(), needs)
                 .BuildServiceProvider();
             var index = services.GetRequiredService<DynamoBucket<Account>>().DeclaredIndex("email");
             return await index.FindAsync(lookup).Select(match => match.Key).ToListAsync();
@@ -147,7 +149,8 @@ public sealed partial class SchemaTests
         void ReplaceOnceCreated(string line)
         {
             if (!line.StartsWith("Information: Ran", StringComparison.Ordinal)) return;
-            BlockingCalls.Run(() => node.Admin.DeclareIndexAsync(node.Address, "raced", "email", new("verifiedEmail"), Timeout));
+            BlockingCalls.Run(
+                () => node.Admin.DeclareIndexAsync(node.Address, "raced", "email", new("verifiedEmail"), Timeout));
         }
     }
 

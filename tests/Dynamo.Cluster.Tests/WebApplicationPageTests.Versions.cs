@@ -44,7 +44,8 @@ public sealed partial class WebApplicationPageTests
     private static async Task<string> DeploymentStepsAsync()
     {
         var page = await File.ReadAllTextAsync(Path.Combine(TutorialTests.RootOf(), "docs/use/declared-buckets.md"));
-        var section = page.Split("\n## ").Single(text => text.StartsWith("Deploying a new version", StringComparison.Ordinal));
+        var section = page.Split("\n## ")
+            .Single(text => text.StartsWith("Deploying a new version", StringComparison.Ordinal));
         // The blocks are indented as parts of numbered steps.
         return section.Replace("\n   ", "\n", StringComparison.Ordinal);
     }
@@ -63,8 +64,11 @@ public sealed partial class WebApplicationPageTests
         foreach (var (path, text) in files) await File.WriteAllTextAsync(path, text);
         await PasteAsync("dotnet build web/shop2 -v q -warnaserror -p:NuGetAudit=false");
 
-        static string Without(char sign, string diff) => string.Join(
-            '\n', diff.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(line => line[0] != sign).Select(line => line[1..]));
+        static string Without(char sign, string diff)
+        {
+            var lines = diff.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(line => line[0] != sign);
+            return string.Join('\n', lines.Select(line => line[1..]));
+        }
     }
 
     private Task<string> SetUpAsync(string folder) => PasteAsync($"cd web/{folder} && bin/Debug/net10.0/shop set-up");
