@@ -4,7 +4,7 @@ namespace Dynamo.Cli.Tests;
 
 public sealed partial class ImportFileTests
 {
-    private static readonly FileLayout TextById = ById with { Value = "text" };
+    private static readonly FileLayout TextById = new("id") { Value = "text" };
 
     [Theory]
     [InlineData("a 5\" disk")]
