@@ -24,9 +24,6 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
     /// <summary>The ports that a load balancer uses now.</summary>
     public Func<IReadOnlyList<int>> Ports { get; init; } = () => ports;
 
-    /// <summary>Some nodes may be of 0.11.0, which refuses the parameter require-linearizable.</summary>
-    public bool MayMeetOldNodes { get; init; }
-
     public bool Supports(Verb verb) => true;
 
     public void Dispose() => _http.Dispose();
@@ -37,7 +34,7 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
         {
             if (operations is [{ Verb: Verb.List } list]) await ListAsync(list);
             else if (operations is [{ Verb: Verb.Query } query]) await QueryAsync(query, query.Selection!);
-            else if (operations is [{ IsInBatch: false } one]) await SendAsync(one, one.RequiresLinearizable);
+            else if (operations is [{ IsInBatch: false } one]) await SendAsync(one);
             else await SendBatchAsync(operations);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or TaskCanceledException)
@@ -47,14 +44,14 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
         }
     }
 
-    private async Task SendAsync(Operation o, bool requiresLinearizable)
+    private async Task SendAsync(Operation o)
     {
         var isUpdate = o.Verb is Verb.Update or Verb.Retract;
         var method = isUpdate ? HttpMethod.Post : o.IsDelete ? HttpMethod.Delete : o.IsWrite ? HttpMethod.Put : HttpMethod.Get;
         var path = $"{(isUpdate ? $"{o.Key.Kind}s".ToLowerInvariant() : "keys")}/{o.Key.Collection}";
         using var request = RequestOf(
             o, method, path, Parameter("sort", o.Key.Sort)
-                + Parameter("require-linearizable", requiresLinearizable ? "true" : null));
+                + Parameter("require-linearizable", o.RequiresLinearizable ? "true" : null));
         // A delete gets empty content. HttpClient resends a request without content if the node dies before it
         // responds, and then reports only the refused second connection, as if nothing had been sent.
         request.Content = isUpdate ? JsonContent.Create(BodyOf(o, o.Key.Kind))
@@ -68,15 +65,7 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
         };
         if (value != "") request.Headers.Add(header, value);
         using var response = await _http.SendAsync(request);
-        var body = await BodyAsync(response);
-        if (MayMeetOldNodes && (int)response.StatusCode == 400 && (string?)body["field"] == "require-linearizable")
-        {
-            // The refusal must have written nothing, or the checker finds a second write.
-            if (o.Key.Bucket == Workload.Registers) await SendAsync(o, requiresLinearizable: false);
-            else (o.Ending, o.Error) = (o.EndingIfNotLinearizable, (string?)body["detail"]);
-            return;
-        }
-        Record(o, (int)response.StatusCode, body);
+        Record(o, (int)response.StatusCode, await BodyAsync(response));
         if (response.Headers.TryGetValues("X-Dynamo-Context", out var context)) o.Context = context.Single();
         if (response.Headers.TryGetValues("X-Dynamo-TTL-Ms", out var ttl) && o.Key.IsTyped)
             o.TtlShown = double.Parse(ttl.Single()) / 1000;

@@ -48,7 +48,6 @@ internal sealed class World : IAsyncDisposable
         {
             Ports = () => [.. _cluster.InService.Select(node => node.HttpPort)],
             Token = draw.HasTls ? Credentials.ClientToken : null,
-            MayMeetOldNodes = draw.IsUpgraded,
         };
         var options = BucketOptions.Default with { Quorum = draw.Quorum };
         var buckets = Workload.BucketsOf(() => options);

@@ -195,8 +195,6 @@ internal sealed class WorldDraw
         "damaged-disk" => SparesANode && Engine == "rocksdb",
         // Its requests exceed only the small limit of the fault runner. A world has its burst instead.
         "overload" => false,
-        // They end or freeze a node of 0.11.0.
-        "unread-output" or "full-log-disk" => !IsUpgraded,
         _ => true,
     };
 
