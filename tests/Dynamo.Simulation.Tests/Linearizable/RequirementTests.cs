@@ -17,7 +17,7 @@ public sealed class RequirementTests
     [InlineData(false)]
     [InlineData(true)]
     public void An_ordinary_bucket_refuses_every_call_of_a_typed_bucket_until_it_is_switched(bool holdsLevel) => Run(
-        isOn: false, options: new(Nodes: 3, Partitions: 4) { HoldsLevel = holdsLevel }, test: stage =>
+        isOn: false, options: new(Nodes: 3, Partitions: 4, Overrides: holdsLevel ? SimOptions.Level0110 : ""), test: stage =>
     {
         var isSent = false;
         stage.Cluster.World.Arrived += (_, message) =>
@@ -43,7 +43,7 @@ public sealed class RequirementTests
         stage.Await(names.PutIfAbsentAsync("ann", "1"));
         Assert.IsType<DynamoConditionException>(stage.Await(names.TryPutIfAbsentAsync("ann", "2")).Error);
         // A node of 0.11.0 would drop the whole batch.
-        Assert.Equal(holdsLevel ? FeatureLevel.V0110 : FeatureLevel.V0120, stage.Cluster.State.Level);
+        Assert.Equal(holdsLevel ? FeatureLevel.V0110 : (FeatureLevel)NodeProtocol.Current, stage.Cluster.State.Level);
         Assert.Equal(!holdsLevel, isSent);
     });
 

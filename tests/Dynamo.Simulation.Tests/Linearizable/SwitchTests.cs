@@ -222,8 +222,8 @@ public sealed class SwitchTests
     });
 
     [Fact]
-    public void A_cluster_at_the_previous_level_sets_the_N_before_the_switch() => Run(
-        isOn: false, options: new(Nodes: 3, Partitions: 4) { HoldsLevel = true }, test: stage =>
+    public void A_cluster_at_level_0_11_0_sets_the_N_before_the_switch() => Run(
+        isOn: false, options: new(Nodes: 3, Partitions: 4, Overrides: SimOptions.Level0110), test: stage =>
     {
         var patch = On.With(BucketOption.Fields[0], 2);
         var switching = stage.Admin.PatchBucketAsync(stage.Contact, patch, LinearizableStage.Timeout);

@@ -18,7 +18,7 @@ public sealed class StoppedReplicaTests
     [InlineData(Workload.Plain, true)]
     public void No_conditional_put_fails_just_after_a_clean_stop(string bucket, bool holdsLevel) => OwnThread.Run(() =>
     {
-        using var run = new ScriptedRun(WithRegisters, new(Nodes: 3) { HoldsLevel = holdsLevel });
+        using var run = new ScriptedRun(WithRegisters, new(Nodes: 3, Overrides: holdsLevel ? SimOptions.Level0110 : ""));
 
         Assert.Empty(StopCourses.StopAndPut(run, bucket, isOwed: _ => true));
         Assert.Equal(!holdsLevel, StopNotices.IsGiven(run.Nodes[1].FullState, run.Nodes[0].Id));
@@ -84,13 +84,13 @@ public sealed class StoppedReplicaTests
         Assert.Empty(StopCourses.RaceThroughEachNode(run));
     });
 
-    // With a held level there is no notice, so only the mark of the handoff is left from the former life.
+    // At feature level 0.11.0 there is no notice, so only the mark of the handoff is left from the former life.
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void Races_have_one_winner_after_an_empty_start_during_a_drain(bool holdsLevel) => OwnThread.Run(() =>
     {
-        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3) { HoldsLevel = holdsLevel });
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3, Overrides: holdsLevel ? SimOptions.Level0110 : ""));
         var node = run.Nodes[0];
         run.Cluster.Stop(node, () =>
         {
