@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
+using Dynamo.Client;
 using Dynamo.Persistence;
 using Dynamo.Tests.Support;
 using Microsoft.Extensions.Hosting;
@@ -17,6 +18,8 @@ public sealed partial class OldStoreTests
     [Theory]
     [InlineData("19284a6c/order", "stopped")]
     [InlineData("19284a6c/order", "killed")]
+    [InlineData("c46d5e46/order", "stopped")]
+    [InlineData("c46d5e46/order", "killed")]
     public async Task The_order_of_a_former_version_keeps_its_offsets_and_goes_on(string kept, string store)
     {
         Versions.Unpack($"{kept}/{store}.tar.gz", _folder.At("n1/store.db"));
@@ -28,6 +31,7 @@ public sealed partial class OldStoreTests
 
     [Theory]
     [InlineData("19284a6c/order")]
+    [InlineData("c46d5e46/order")]
     public async Task The_order_in_the_backup_of_a_former_version_keeps_its_offsets_and_goes_on(string kept)
     {
         using var node = await StartAsync("n1", "");
@@ -37,16 +41,40 @@ public sealed partial class OldStoreTests
         await node.StopAsync();
     }
 
-    // Each line of offsets.txt has an offset, a persistence id, a sequence number and an event.
-    private static async Task AssertOrderAsync(IHost node, string kept)
+    [Theory]
+    [InlineData("c46d5e46/order")]
+    public async Task The_blocked_id_of_a_former_version_is_reported(string kept)
     {
-        await using var dynamo = await ConnectAsync(node);
-        using var system = ActorSystem.Create("bank", ConfigurationFactory.ParseString("""
+        Versions.Unpack($"{kept}/blocked.tar.gz", _folder.At("n1/store.db"));
+        using var node = await StartAsync("n1", "");
+        await using (var dynamo = await ConnectAsync(node))
+        {
+            using var system = SystemWithSequencer(dynamo);
+
+            var health = await Akka.Persistence.Persistence.Instance.Apply(system)
+                .CheckJournalHealthAsync(DynamoPersistence.JournalId);
+
+            Assert.StartsWith("queries miss the new events of 'di', ", health.Description, StringComparison.Ordinal);
+        }
+        await node.StopAsync();
+    }
+
+    private static ActorSystem SystemWithSequencer(DynamoClient dynamo)
+    {
+        var system = ActorSystem.Create("bank", ConfigurationFactory.ParseString("""
             akka.loglevel = OFF
             akka.persistence.journal.plugin = "akka.persistence.journal.dynamo"
             akka.persistence.journal.dynamo.sequencer = on
             """).WithFallback(DynamoPersistence.DefaultConfig));
         DynamoPersistence.UseClient(system, dynamo);
+        return system;
+    }
+
+    // Each line of offsets.txt has an offset, a persistence id, a sequence number and an event.
+    private static async Task AssertOrderAsync(IHost node, string kept)
+    {
+        await using var dynamo = await ConnectAsync(node);
+        using var system = SystemWithSequencer(dynamo);
         var queries = system.ReadJournalFor<DynamoReadJournal>(DynamoReadJournal.Identifier);
         var saved = await File.ReadAllLinesAsync(Versions.At(kept, "offsets.txt"));
 
