@@ -20,7 +20,8 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Gossip;
 
 /// <summary>
-/// Membership and failure detection (section 4.8 of the paper): a push-pull round with a random peer each interval, heartbeats, and this node's opinion of
+/// Gossip membership and failure detection (section 4.8 of the paper):
+/// a push-pull round with a random peer each interval, heartbeats, and this node's opinion of
 /// which peers are down. Sends <see cref="ViewChanged"/> to the node's other actors on each change. The rules are in Core/Gossip and Core/FailureDetection.
 /// </summary>
 public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode

@@ -3,7 +3,8 @@ using System.Numerics;
 namespace Dynamo.Core.AntiEntropy;
 
 /// <summary>
-/// The hash tree of one partition (section 4.7). A leaf is the XOR of the digests of its keys, so a write updates it in O(1); a node above
+/// The Merkle tree, or hash tree, of one partition, which anti-entropy compares (section 4.7).
+/// A leaf is the XOR of the digests of its keys, so a write updates it in O(1); a node above
 /// the leaves hashes its sixteen children, on demand. Not thread-safe.
 /// </summary>
 public sealed class HashTree

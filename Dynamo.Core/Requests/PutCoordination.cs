@@ -10,6 +10,7 @@ using Dynamo.Core.Versioning;
 namespace Dynamo.Core.Requests;
 
 /// <summary>
+/// A sloppy quorum (section 4.6 of the paper).
 /// One put or delete. The coordinator is place 0: its store takes the write first and mints the dot, and the resulting set goes to the others. A
 /// participant that fails is replaced by a fallback while there is one, even after the reply: the fallback keeps the write as a hint.
 /// </summary>

@@ -5,6 +5,7 @@ using System.Runtime.InteropServices;
 namespace Dynamo.Core.Ring;
 
 /// <summary>
+/// Consistent hashing (section 4.2 of the paper).
 /// An immutable table partition → owners with an epoch: the paper's strategy 3 (section 6.2), with Q equal partitions named by the top
 /// bits of the token, each with the nodes that hold its replicas, in the order in which they are asked. A change of membership makes
 /// a new table with the next epoch.

@@ -22,6 +22,7 @@ public sealed record Write(
 }
 
 /// <summary>
+/// The vector clocks of the paper, with reconciliation on read.
 /// A dotted version vector set: the siblings of one key and the exact set of writes they descend from (sections 4.4 and 4.5 of the paper).
 /// <see cref="Merge"/> is commutative, associative and idempotent, so replicas that exchange sets in any order become equal.
 /// </summary>
