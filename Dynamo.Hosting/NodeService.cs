@@ -53,7 +53,8 @@ internal sealed class NodeService(
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         if (running.System is not { } system || _node is null) return;
-        if (CoordinatedShutdown.Get(system).ShutdownReason is null) await NodeDrain.RunAsync(system, _node, _config.Settings.Request.Timeout, cancellationToken);
+        if (CoordinatedShutdown.Get(system).ShutdownReason is null)
+            await new StopSequence(system, _node, _config.Settings.Request.Timeout, cancellationToken).RunAsync();
         await CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
         await CloseAsync();
         if (running.Failed is { } failed) _logger.HasFailed(failed.Words);

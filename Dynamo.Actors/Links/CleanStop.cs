@@ -5,11 +5,11 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Links;
 
-/// <summary>
-/// Asks a drained node to announce its stop, and for a <see cref="CleanStop"/>, after which it stores no write. Returned
-/// at the end.
-/// </summary>
-internal sealed record PrepareStop;
+/// <summary>Asks a drained node for a <see cref="CleanStop"/>, after which it stores no write.</summary>
+internal sealed record CleanStopRequest;
+
+/// <summary>The <see cref="CleanStop"/> has succeeded or failed.</summary>
+internal sealed record CleanStopEnded;
 
 /// <summary>
 /// Gives the peers every record of a stopping node, and tells them so (<see cref="CleanStops"/>). A cluster without links

@@ -76,7 +76,7 @@ internal sealed class LinkActor : BackgroundJob
                 Respond(() => Task.FromResult<IWireMessage>(Report(withState: false) with { State = SavedOrders.Read(_node) }));
                 break;
             case ConfirmOrders request: Respond(() => _orders.ConfirmAsync(request)); break;
-            case PrepareStop: _node.Run(PrepareStopAsync(Sender)); break;
+            case CleanStopRequest: _node.Run(StopCleanlyAsync(Sender)); break;
             case LinkRequest request:
                 Respond(() => ServeAsync(request), (_, body) => new LinkResponse(PackedMessage.Pack(body)));
                 break;
@@ -200,10 +200,10 @@ internal sealed class LinkActor : BackgroundJob
         return Report(withState: false);
     }
 
-    private async Task PrepareStopAsync(IActorRef sender)
+    private async Task StopCleanlyAsync(IActorRef sender)
     {
         await CleanStop.RunAsync(_node);
-        sender.Tell(new PrepareStop());
+        sender.Tell(new CleanStopEnded());
     }
 
     private void OnOrder(IWireMessage order) => Respond(

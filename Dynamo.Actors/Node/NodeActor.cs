@@ -179,7 +179,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 if (_last is { } last) _gauges.Take(Status(), last.View, Copies(last.View));
                 break;
             case LinksMeasured links: _gauges.Links = links; break;
-            case PrepareStop stop: OnPrepareStop(stop); break;
+            case StopRequest: OnStopRequest(); break;
             case ServesHttp serves: _http = serves.Address; break;
             case ChangeState: Context.Child(NodePaths.Gossiper).Forward(message); break;
             case PartitionReceived or HandedAllOff or BucketMoved: Context.Child(NodePaths.Gossiper).Tell(message); break;
@@ -188,7 +188,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 foreach (var job in (string[])[NodePaths.Transfers, NodePaths.HandOff, NodePaths.Hints, NodePaths.AntiEntropy])
                     Context.Child(Named(job)).Tell(message);
                 break;
-            case DrainRequest drain: Drain(drain with { IsOn = drain.IsOn || _isStopping }, Sender); break;
+            case DrainRequest drain: OnDrain(drain with { IsOn = drain.IsOn || _isStopping }); break;
             case ReceptionistRestarted restarted: OnRestarted(Sender, restarted.Cause); break;
             case Terminated ended: Fail(_failures.Stopped(ended.ActorRef), null); break;
             default: Unhandled(message); break;
@@ -395,27 +395,30 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         if (!Timers.IsTimerActive("gone")) Timers.StartSingleTimer("gone", new NodeGone(words, isExpelled), RoundsToTell * _settings.Gossip.Interval);
     }
 
-    private void Drain(DrainRequest drain, IActorRef replyTo)
+    private void OnDrain(DrainRequest drain) =>
+        DrainAsync(drain).PipeTo(Sender, success: all => new DrainState(drain.IsOn, InFlight(all), _engine.Figures.Hints));
+
+    private void OnStopRequest()
+    {
+        // A stopping node stays drained, also after 'drain --off': otherwise it would withdraw its stop notice.
+        _isStopping = true;
+        var (gossiper, links) = (Context.Child(NodePaths.Gossiper), Context.Child(NodePaths.Links));
+        var view = links is Nobody ? null : _last?.View;
+        DrainAsync(new DrainRequest(IsOn: true))
+            .PipeTo(Sender, success: all => new StopProgress(InFlight(all), view, gossiper, links));
+    }
+
+    private Task<DrainState[]> DrainAsync(DrainRequest drain)
     {
         // Who drains a node asks again until it is done.
         if (drain.IsOn != _isDraining) ChangeLog.Add(Context.System, _log, Sender, drain, drain);
         _isDraining = drain.IsOn;
         Context.Child(Named(NodePaths.Hints)).Tell(drain);
         Context.Child(NodePaths.Gossiper).Tell(drain);
-        Task.WhenAll(_coordinators.Select(coordinator => coordinator.Ask<DrainState>(drain, _settings.Request.Timeout)))
-            .PipeTo(replyTo, success: all => new DrainState(drain.IsOn, all.Sum(s => s.InFlight), _engine.Figures.Hints));
+        return Task.WhenAll(_coordinators.Select(coordinator => coordinator.Ask<DrainState>(drain, _settings.Request.Timeout)));
     }
 
-    private void OnPrepareStop(PrepareStop stop)
-    {
-        // A stopping node stays drained, also after 'drain --off': otherwise it would withdraw its stop notice.
-        _isStopping = true;
-        if (!_isDraining) Drain(new DrainRequest(IsOn: true), ActorRefs.Nobody);
-        var announcement = new StopAnnouncement(Context.System, Context.Child(NodePaths.Gossiper));
-        var announced = _last is null ? Task.CompletedTask : announcement.RunAsync(_last.View);
-        var handedOff = Context.Child(NodePaths.Links).Ask<PrepareStop>(stop, _settings.Request.Timeout);
-        Task.WhenAll(announced, handedOff).PipeTo(Sender, success: () => stop, failure: _ => stop);
-    }
+    private static int InFlight(DrainState[] coordinators) => coordinators.Sum(state => state.InFlight);
 
     private Completeness Copies(ClusterView view) => new(view, _settings.Bucket, _engine.Gaps) { Losses = _losses.UpToN };
 

@@ -1,7 +1,5 @@
-using Akka.Actor;
-using Dynamo.Actors.Links;
 using Dynamo.Client;
-using Dynamo.Protocol;
+using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Known;
@@ -19,9 +17,7 @@ internal static class StopScripts
             "idle", resendsPuts: false, change: options => options with { RefreshInterval = TimeSpan.FromMinutes(1) });
         run.Await(client.GetAsync(key.ForClient));
         run.Pass(3);
-        node.Root.Tell(new DrainRequest(IsOn: true), ActorRefs.NoSender);
-        node.Root.Tell(new PrepareStop(), ActorRefs.NoSender);
-        run.Pass(1);
+        run.Cluster.Finish(SimCluster.RunStopSequenceAsync(node));
         // A real node falls silent before its connections close.
         node.Process.Pause();
         run.Cluster.Hazards.Add(Hazard.ClientMissedDrain);

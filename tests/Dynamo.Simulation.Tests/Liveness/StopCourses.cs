@@ -1,5 +1,3 @@
-using Akka.Actor;
-using Dynamo.Actors.Links;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -20,9 +18,9 @@ internal static class StopCourses
     }
 
     /// <param name="isOwed">Whether the other nodes can serve a key with these primaries.</param>
-    /// <param name="commands">What the node gets once it is drained. Null: only the command to prepare its stop.</param>
+    /// <param name="meanwhile">Runs once the stop has begun.</param>
     public static IEnumerable<Violation> StopAndPut(
-        ScriptedRun run, string bucket, Func<SimNode[], bool> isOwed, object[]? commands = null)
+        ScriptedRun run, string bucket, Func<SimNode[], bool> isOwed, Action<Task>? meanwhile = null)
     {
         var node = run.Nodes[0];
         Key[] keys =
@@ -33,8 +31,9 @@ internal static class StopCourses
         ];
         Assert.NotEmpty(keys);
         run.Put(new Key(bucket, "first"));
-        run.Await(run.Cluster.Admin("stopper").DrainAsync(node.Address, isOn: true, TimeSpan.FromSeconds(5)));
-        foreach (var command in commands ?? [new PrepareStop()]) node.Root.Tell(command, ActorRefs.NoSender);
+        var stop = SimCluster.RunStopSequenceAsync(node);
+        meanwhile?.Invoke(stop);
+        run.Cluster.Finish(stop);
         run.Pass(3);
         // A real node falls silent before its connections close.
         node.Process.Pause();

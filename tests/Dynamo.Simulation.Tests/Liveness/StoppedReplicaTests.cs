@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Dynamo.Actors.Links;
+using Dynamo.Actors.Gossip;
 using Dynamo.Core.Gossip;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
@@ -40,10 +40,28 @@ public sealed class StoppedReplicaTests
         using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
         // The stop notice is for peers, so the puts must go through them.
         run.Cluster.World.Network.Cut("c1", run.Nodes[0].Id.Name);
-        var off = new DrainRequest(IsOn: false);
-        object[] commands = isEarly ? [off, new PrepareStop()] : [new PrepareStop(), off];
 
-        Assert.Empty(StopCourses.StopAndPut(run, Workload.Plain, isOwed: _ => true, commands));
+        Assert.Empty(StopCourses.StopAndPut(run, Workload.Plain, isOwed: _ => true, meanwhile: stop =>
+        {
+            if (!isEarly) run.Cluster.Finish(stop);
+            run.Nodes[0].Root.Tell(new DrainRequest(IsOn: false), ActorRefs.NoSender);
+        }));
+    });
+
+    [Fact]
+    public void A_stop_while_an_old_store_is_set_aside_is_no_failure() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        var node = run.Nodes[0];
+        run.Put(new Key(Workload.Plain, "k"));
+        node.Disk.Stall = TimeSpan.FromSeconds(5);
+        node.Root.Tell(new StoreIsOld(node.FullState), ActorRefs.NoSender);
+
+        run.Cluster.Finish(SimCluster.RunStopSequenceAsync(node));
+
+        Assert.Equal(0, node.Engine!.SetAside);
+        Assert.Null(CoordinatedShutdown.Get(node.Process.System!).ShutdownReason);
+        Assert.Empty(run.Cluster.World.Crashes);
     });
 
     [Fact]

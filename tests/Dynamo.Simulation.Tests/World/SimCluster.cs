@@ -151,6 +151,7 @@ public sealed class SimCluster : IDisposable
         if (isFirstStart && founders.Contains(node.Id)
             && Enum.TryParse<FeatureLevel>(given.GetString("sim.founding-level"), out var level))
             Finish(OldFounding.SaveAsync(node.Engine, founders, Shape.Partitions, Shape.Default.Quorum.N, level));
+        node.RequestTimeout = settings.Request.Timeout;
         node.HadTrees |= node.Engine.LoadTrees() is not null;
         node.Root = DynamoNode.Start(system, settings, node.Engine, () => _options.Processors);
         MutantGate.Install(system, World.Mutation);
@@ -200,8 +201,14 @@ public sealed class SimCluster : IDisposable
     {
         var (life, engine) = (node.Process.Life, node.Engine!);
         World.Note($"stop {node.Id}");
-        node.Process.System!.ActorOf(EndWatcher.Props(node.Root, () => World.At(TimeSpan.Zero, End)));
+        _ = StopAsync(node.Process.System!, node.Root);
         World.At(TimeSpan.FromSeconds(10), End);
+
+        async Task StopAsync(ActorSystem system, IActorRef root)
+        {
+            await RunStopSequenceAsync(node);
+            system.ActorOf(EndWatcher.Props(root, () => World.At(TimeSpan.Zero, End)));
+        }
 
         void End()
         {
@@ -211,6 +218,10 @@ public sealed class SimCluster : IDisposable
             then();
         }
     }
+
+    /// <summary>The steps of a stop before the node's actors end.</summary>
+    public static Task RunStopSequenceAsync(SimNode node) =>
+        new StopSequence(node.Process.System!, node.Root, node.RequestTimeout, CancellationToken.None).RunAsync();
 
     /// <summary>The founders wait ten rounds for a missing one.</summary>
     public void AwaitFounding() => World.RunFor(TimeSpan.FromSeconds(_options.HasLateFounder ? 14 : 3));
@@ -319,6 +330,9 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
 
     /// <summary>Settings of this node alone, from its next start.</summary>
     public string Overrides { get; set; } = "";
+
+    /// <summary>dynamo.request.timeout</summary>
+    public TimeSpan RequestTimeout { get; set; }
 
     /// <summary>Null until the first start.</summary>
     public SimEngine? Engine { get; set; }
