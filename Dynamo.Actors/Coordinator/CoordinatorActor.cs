@@ -161,7 +161,6 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     private void OnDrain(DrainRequest drain)
     {
         var admission = _context.Admission;
-        admission.IsDraining = drain.IsOn;
         var open = _context.Quorums.Count + admission.Waiting.Count + admission.Deferred.Count + admission.Delegated.Count
             + admission.HeavyKeys.WaitingCount + _context.Memory.WaitingCount + _linearizable.WaitingCount;
         Sender.Tell(new DrainState(drain.IsOn, open, HintsHeld: 0));

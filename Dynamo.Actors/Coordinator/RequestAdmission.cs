@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Dynamo.Actors.Membership;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Membership;
@@ -27,6 +28,7 @@ internal sealed class RequestAdmission
     private readonly NodeAdmission _node;
     private readonly NodeAdmission.Slots _slots;
     private readonly Parties _parties;
+    private readonly CurrentMode _mode;
     private readonly Queue<ClientCall> _deferred = [];
     private readonly HashSet<ClientCall> _delegated = new(ReferenceEqualityComparer.Instance);
     private readonly int _maxInFlight;
@@ -39,6 +41,7 @@ internal sealed class RequestAdmission
         _node = context.Node.Admission;
         _slots = new NodeAdmission.Slots(_node);
         _parties = new Parties(context.Settings.Cluster.Name);
+        _mode = CurrentMode.Of(context.System);
         var site = new SiteChecks(context);
         // Refusals that every node would give come first, so that the client does not try the others.
         _checks =
@@ -51,7 +54,6 @@ internal sealed class RequestAdmission
         ];
     }
 
-    public bool IsDraining { get; set; }
     public RecentWrites RecentWrites { get; } = new();
     public Standstill Standstill { get; } = new();
 
@@ -213,7 +215,7 @@ internal sealed class RequestAdmission
     }
 
     private string? WhyUnavailable(ClientRequest request) =>
-        IsDraining ? "is being drained"
+        _mode.Value.IsDrained ? "is being drained"
         : _context.View.Ring.IsNone ? "has no ring yet"
         : _context.View.IsInDoubt ? "may have been removed and is confirming its membership"
         : request is PutRequest && Completeness.MayLackBucketOptions(_context.View.State) && !FailsRequirement(request)

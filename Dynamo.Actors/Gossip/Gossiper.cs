@@ -52,6 +52,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private readonly Reconciler[] _reconcilers;
     private readonly RollCaller _rollCalls;
     private readonly StoreFence _fence = StoreFence.Of(Context.System);
+    private readonly CurrentMode _mode = CurrentMode.Of(Context.System);
     private readonly Clocks _clocks;
     private readonly AccessControl _access = AccessControl.Of(Context.System);
     private readonly Random _random;
@@ -61,7 +62,6 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private ulong _hash;
     private Opinions _published = Opinions.None;
     private Dispute _publishedDispute = Dispute.None;
-    private bool _isDraining;
 
     public Gossiper(
         DynamoSettings settings, Member self, IStorageEngine engine, Random random, PeerTraffic traffic, ImmutableArray<IActorRef> listeners)
@@ -197,7 +197,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case EnforcementQuery query: OnEnforcementQuery(query); break;
             case DrainRequest drain: OnDrain(drain); break;
             case BucketStatesRequest request: Sender.Tell(Directories.Answer(request, _settings, _view.State)); break;
-            case DirectoryRequest request: Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _isDraining)); break;
+            case DirectoryRequest request: Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _mode.Value.IsDrained)); break;
             case SavedDirectoryRequest: OnSavedDirectoryRequest(); break;
             default: Unhandled(message); break;
         }
@@ -377,10 +377,10 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
         if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
         // An empty store can reach the incarnation in which its predecessor stopped. A higher one ends that clean stop.
-        if (!_isDraining && CleanStops.HasStopped(state, _self.Id))
+        if (!_mode.Value.IsDrained && CleanStops.HasStopped(state, _self.Id))
             state = state.With(_self = OwnMember.Refute(_self, _self.Incarnation));
         state = _store.On(new StoreEvent.Adopting(), state);
-        if (!_isDraining) state = StopNotices.Withdraw(state, _self.Id);
+        if (!_mode.Value.IsDrained) state = StopNotices.Withdraw(state, _self.Id);
         foreach (var reconcile in _reconcilers) state = reconcile(_view, state);
         foreach (var (bucket, _) in _view.State.OpenMoves.Where(open => state.OpenMoveOf(open.Key) is null))
             _log.Info("bucket {0}: the change of N is complete", bucket);
@@ -442,8 +442,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void OnDrain(DrainRequest drain)
     {
-        _isDraining = drain.IsOn;
-        if (_isDraining) return;
+        if (drain.IsOn) return;
         // Withdraws a stop that the node learned of while it was drained. Until then, peers relay no put to it.
         Adopt(_view.State);
         Publish();
@@ -459,7 +458,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void OnSavedDirectoryRequest()
     {
-        var directory = Directories.Answer(DirectoryRequest.Whole, _settings, _view, _hash, _isDraining);
+        var directory = Directories.Answer(DirectoryRequest.Whole, _settings, _view, _hash, _mode.Value.IsDrained);
         var refusal = new AdminRefused($"node {_self.Id} cannot save the cluster's state");
         _saver.SaveAsync(_view).PipeTo(Sender, Self, () => directory, _ => refusal);
     }

@@ -25,11 +25,11 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
     private readonly StoreReports _reports = new(Context.Parent);
     private readonly PeerFailures _handOvers = new(Context.GetLogger(), "the hand-over of hints for");
     private readonly FencedPeers _fenced = new();
+    private readonly CurrentMode _mode = CurrentMode.Of(Context.System);
     private ClusterView _view = new(settings.Node.Id, ClusterState.Empty, []);
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private readonly Dictionary<NodeId, StorageKey> _handedTo = [];
     private NodeId _lastServed;
-    private bool _isDraining;
 
     // There are no hints, so the next one ends the rest.
     private bool _isIdle;
@@ -55,7 +55,7 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
             case HintsRequest: Sender.Tell(new HintsHeld([.. engine.HintCounts().Select(c => new HintsFor(c.Owner, c.Hints))])); break;
             case HintKeysRequest asked: ListKeys(asked); break;
             case ViewChanged changed: OnView(changed.View); break;
-            case DrainRequest drain: _isDraining = drain.IsOn; break;
+            case DrainRequest: break;
             default: base.OnReceive(message); break;
         }
     }
@@ -80,7 +80,7 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
     // Writes in flight count too: they may all be new hints.
     private string? WhyNot(ImmutableArray<Mutation> mutations)
     {
-        if (_isDraining) return $"node {settings.Node.Id} is being drained";
+        if (_mode.Value.IsDrained) return $"node {settings.Node.Id} is being drained";
         var (figures, limits) = (engine.Figures, settings.Hints);
         if (figures.Hints + underWay.Count + mutations.Length > limits.Max)
             return $"node {settings.Node.Id} keeps {figures.Hints} hints: {limits.Max} is the limit (dynamo.hints.max)";

@@ -21,6 +21,7 @@ using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Background;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Replicas;
@@ -81,15 +82,13 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private readonly WarningBoard _siblingWarnings = new();
     private readonly LossRecord _losses;
     private readonly string? _memoryWarning;
+    private readonly CurrentMode _mode = CurrentMode.Of(Context.System);
     private IActorRef[] _coordinators = [];
     private ViewChanged? _last;
     private ClockMeasured _clock = new(0, IsOff: false);
     private ImmutableArray<string> _warnings = [];
     private string _http = "";
     private RollbackWatch? _rollbacks;
-    private bool _isDraining;
-    private bool _isStopping;
-    private bool _hasFailed;
 
     public NodeActor(DynamoSettings settings, IStorageEngine engine, Member self, IActorRef receptionist, Func<IdleProcessors> processors)
     {
@@ -108,6 +107,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    private NodeMode Mode => _mode.Value;
 
     private static long NowMs => (long)Context.System.Scheduler.MonotonicClock.TotalMilliseconds;
 
@@ -161,9 +162,10 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             case StoreIsOld old: RenewStore(old.State); break;
             case StoreRenewed:
                 Context.Stop(Context.Unwatch(Sender));
+                _mode.On(ModeEvent.RenewalEnded);
                 StartActors();
                 MoveDeadLetters(from: _receptionist, to: Self);
-                foreach (var child in _isDraining ? Context.GetChildren() : []) Brief(child);
+                foreach (var child in Mode.IsDrained ? Context.GetChildren() : []) Brief(child);
                 break;
             case DeadLetter letter: Redeliver(letter); break;
             case StoreNotRenewed failed: Fail(failed.Reason, null); break;
@@ -188,7 +190,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 foreach (var job in (string[])[NodePaths.Transfers, NodePaths.HandOff, NodePaths.Hints, NodePaths.AntiEntropy])
                     Context.Child(Named(job)).Tell(message);
                 break;
-            case DrainRequest drain: OnDrain(drain with { IsOn = drain.IsOn || _isStopping }); break;
+            case DrainRequest drain: OnDrain(drain); break;
             case ReceptionistRestarted restarted: OnRestarted(Sender, restarted.Cause); break;
             case Terminated ended: Fail(_failures.Stopped(ended.ActorRef), null); break;
             default: Unhandled(message); break;
@@ -264,6 +266,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     // The actors hold records of the old store in memory, so all of them stop.
     private void RenewStore(ClusterState state)
     {
+        _mode.On(ModeEvent.RenewalBegan);
         IActorRef[] children = [.. Context.GetChildren()];
         foreach (var child in children) Context.Stop(Context.Unwatch(child));
         (_last, _coordinators, _warnings) = (null, [], []);
@@ -348,14 +351,14 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     {
         var name = actor.Path.Name;
         if (_last is { } last && name != NodePaths.Gossiper) actor.Tell(last);
-        if (_isDraining && (name == NodePaths.Gossiper || _coordinators.Contains(actor) || name == Named(NodePaths.Hints)))
+        if (Mode.IsDrained && (name == NodePaths.Gossiper || _coordinators.Contains(actor) || name == Named(NodePaths.Hints)))
             actor.Tell(new DrainRequest(IsOn: true), ActorRefs.NoSender);
     }
 
     private void Fail(string words, Exception? cause)
     {
-        if (_hasFailed) return;
-        _hasFailed = true;
+        if (Mode.HasFailed) return;
+        _mode.On(ModeEvent.Failed);
         _log.Error(cause?.GetBaseException(), "{0}", words);
         CoordinatedShutdown.Get(Context.System).Run(new NodeFailed(words));
     }
@@ -395,24 +398,27 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         if (!Timers.IsTimerActive("gone")) Timers.StartSingleTimer("gone", new NodeGone(words, isExpelled), RoundsToTell * _settings.Gossip.Interval);
     }
 
-    private void OnDrain(DrainRequest drain) =>
-        DrainAsync(drain).PipeTo(Sender, success: all => new DrainState(drain.IsOn, InFlight(all), _engine.Figures.Hints));
+    private void OnDrain(DrainRequest drain)
+    {
+        var counted = DrainAsync(drain.IsOn ? ModeEvent.DrainOn : ModeEvent.DrainOff);
+        var isOn = Mode.IsDrained;
+        counted.PipeTo(Sender, success: all => new DrainState(isOn, InFlight(all), _engine.Figures.Hints));
+    }
 
     private void OnStopRequest()
     {
-        // A stopping node stays drained, also after 'drain --off': otherwise it would withdraw its stop notice.
-        _isStopping = true;
         var (gossiper, links) = (Context.Child(NodePaths.Gossiper), Context.Child(NodePaths.Links));
-        var view = links is Nobody ? null : _last?.View;
-        DrainAsync(new DrainRequest(IsOn: true))
-            .PipeTo(Sender, success: all => new StopProgress(InFlight(all), view, gossiper, links));
+        var view = Mode.RenewsStore ? null : _last?.View;
+        DrainAsync(ModeEvent.StopBegan).PipeTo(Sender, success: all => new StopProgress(InFlight(all), view, gossiper, links));
     }
 
-    private Task<DrainState[]> DrainAsync(DrainRequest drain)
+    private Task<DrainState[]> DrainAsync(ModeEvent happened)
     {
+        var wasDrained = Mode.IsDrained;
+        _mode.On(happened);
+        var drain = new DrainRequest(Mode.IsDrained);
         // Who drains a node asks again until it is done.
-        if (drain.IsOn != _isDraining) ChangeLog.Add(Context.System, _log, Sender, drain, drain);
-        _isDraining = drain.IsOn;
+        if (drain.IsOn != wasDrained) ChangeLog.Add(Context.System, _log, Sender, drain, drain);
         Context.Child(Named(NodePaths.Hints)).Tell(drain);
         Context.Child(NodePaths.Gossiper).Tell(drain);
         return Task.WhenAll(_coordinators.Select(coordinator => coordinator.Ask<DrainState>(drain, _settings.Request.Timeout)));
@@ -442,7 +448,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         return new NodeStatus(
             _self.Id, ProductVersion.Text, Environment.ProcessId, (long)uptime.TotalMilliseconds, _engine.Name,
             _last is { View: { IsInDoubt: false } view } ? view.Ring.Epoch : 0, _last?.View.State.Members.Count ?? 0, _last?.StateHash ?? 0, [.. _last?.View.Unreachable.Order() ?? Enumerable.Empty<Core.Ring.NodeId>()],
-            figures.Keys, figures.Bytes, figures.Hints, pace.Share, pace.P99Ms, _isDraining, _clock.LeadMs, _clock.IsOff, _engine.Failure ?? _engine.Space.Refusal ?? "")
+            figures.Keys, figures.Bytes, figures.Hints, pace.Share, pace.P99Ms, Mode.IsDrained, _clock.LeadMs, _clock.IsOff, _engine.Failure ?? _engine.Space.Refusal ?? "")
         {
             Warnings = [.. warnings.OfType<string>()],
             Requests = _requests.Now,

@@ -1,0 +1,63 @@
+namespace Dynamo.Core.Gossip;
+
+/// <summary>The steps of a stop, in their order. A node never goes back to an earlier one.</summary>
+internal enum StopStage
+{
+    None,
+
+    /// <summary>The node is drained for the rest of its life.</summary>
+    Draining,
+
+    /// <summary>The node stores no more writes, so that its peers can get all its records.</summary>
+    HandingOff,
+}
+
+internal enum ModeEvent
+{
+    DrainOn,
+    DrainOff,
+    StopBegan,
+    HandOffBegan,
+    RenewalBegan,
+    RenewalEnded,
+    Failed,
+}
+
+/// <summary>
+/// Whether a node is drained, stops, sets an old store aside or has failed. Its operator and its own process decide the
+/// mode, whereas its peers decide its <see cref="Lifecycle"/>.
+/// </summary>
+internal sealed record NodeMode
+{
+    public static readonly NodeMode Serving = new();
+
+    /// <summary>The node has stopped its other actors, and sets the records of an old store aside.</summary>
+    public bool RenewsStore { get; private init; }
+
+    public bool HasFailed { get; private init; }
+
+    /// <summary>The node coordinates no new requests, and takes no hints.</summary>
+    public bool IsDrained => IsDrainedByOperator || IsStopping;
+
+    public bool IsStopping => Stage >= StopStage.Draining;
+
+    public bool RefusesWrites => Stage == StopStage.HandingOff;
+
+    private bool IsDrainedByOperator { get; init; }
+
+    private StopStage Stage { get; init; }
+
+    public NodeMode Next(ModeEvent happened) => happened switch
+    {
+        ModeEvent.DrainOn => this with { IsDrainedByOperator = true },
+        ModeEvent.DrainOff => this with { IsDrainedByOperator = false },
+        ModeEvent.StopBegan => AtLeast(StopStage.Draining),
+        ModeEvent.HandOffBegan => AtLeast(StopStage.HandingOff),
+        ModeEvent.RenewalBegan => this with { RenewsStore = true },
+        ModeEvent.RenewalEnded => this with { RenewsStore = false },
+        ModeEvent.Failed => this with { HasFailed = true },
+        _ => throw new ArgumentOutOfRangeException(nameof(happened)),
+    };
+
+    private NodeMode AtLeast(StopStage stage) => stage > Stage ? this with { Stage = stage } : this;
+}
