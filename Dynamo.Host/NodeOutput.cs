@@ -12,6 +12,7 @@ internal sealed class NodeOutput : IDisposable
     private readonly TextWriter _output;
     private readonly TextWriter _errors;
     private bool _mayBeMidLine;
+    private volatile string? _unwrittenError;
 
     /// <param name="file">Null: the standard streams.</param>
     public NodeOutput(LogFile? file)
@@ -30,11 +31,23 @@ internal sealed class NodeOutput : IDisposable
     public void Print(string line, LogLineKind kind = LogLineKind.Ordinary) =>
         Queue.Add(kind, line.Length, () => Write(_output, line));
 
-    /// <summary>Prints why the process ends with an error.</summary>
-    public void PrintError(string reason) =>
-        Queue.Add(LogLineKind.Exit, reason.Length, () => Write(_errors, $"dynamo-host: {reason}"));
+    /// <summary>Prints why the process ends with an error: in the log, or else at last on standard error.</summary>
+    public void PrintError(string reason)
+    {
+        var line = $"dynamo-host: {reason}";
+        _unwrittenError = line;
+        Queue.Add(LogLineKind.Exit, line.Length, () =>
+        {
+            Write(_errors, line);
+            _unwrittenError = null;
+        });
+    }
 
-    public void Dispose() => Queue.Dispose();
+    public void Dispose()
+    {
+        Queue.Dispose();
+        if (_unwrittenError is { } line) LastResort.Print(line);
+    }
 
     // A disk that fills up may have taken only the start of the previous line.
     private void Write(TextWriter to, string line)

@@ -41,6 +41,35 @@ public sealed class FaultyOutputTests : IDisposable
         Assert.Matches("""dynamo_log_dropped_total\{[^}]*kind="audit"[^}]*\} [1-9]""", metrics);
     }
 
+    [LinuxFact]
+    public async Task The_reason_for_an_exit_goes_to_standard_error_if_the_log_is_full()
+    {
+        _node.LinkLogTo("/dev/full");
+
+        var outcome = await _node.RunAsync("dynamo.bucket.w = many");
+
+        Assert.Equal(2, outcome.Status);
+        Assert.Matches("^dynamo-host: .*dynamo.bucket.w = .*\n$", outcome.Errors);
+    }
+
+    [LinuxFact]
+    public async Task The_reason_for_an_exit_goes_to_standard_error_while_the_output_is_stalled()
+    {
+        using var shell = new Cli();
+        await _node.StartAsync();
+
+        // The second node on the store has a warning to log, into a pipe that is full.
+        var outcome = await shell.PasteAsync($"""
+            mkfifo output && exec 3<>output
+            dd if=/dev/zero of=output bs=4096 oflag=nonblock 2>/dev/null || true
+            echo 'unknown = 1' | cat '{_node.At("node.conf")}' - >second.conf
+            '{Programs.Host}' --config second.conf >&3
+            """);
+
+        Assert.Equal(1, outcome.Status);
+        Assert.Matches("^dynamo-host: .*lock.*\n$", outcome.Errors);
+    }
+
     private async Task AssertServesAsync()
     {
         await using var dynamo = await _node.ConnectAsync();
