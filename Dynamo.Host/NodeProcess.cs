@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Hosting;
 using Dynamo.Http;
@@ -22,7 +23,8 @@ internal static class NodeProcess
         if (config is null) return ExitCodes.BadConfiguration;
         // Only a warning, because a configuration may be checked on another machine.
         var missed = StorageEngines.WhyStoreIsMissed(config.Settings.Storage);
-        foreach (var warning in config.Warnings.Append(missed).OfType<string>())
+        var loopback = await BindWarnings.OfLoopbackNameAsync(config.Akka);
+        foreach (var warning in config.Warnings.Append(missed).Append(loopback).OfType<string>())
             await Console.Error.WriteLineAsync($"dynamo-host: warning: {warning}");
         var summary = $"node {config.Settings.Node.Id} of cluster {config.Settings.Cluster.Name} at {config.Contact}";
         foreach (var line in printsSettings ? config.Describe() : [summary]) await Console.Out.WriteLineAsync(line);
@@ -110,15 +112,22 @@ internal static class NodeProcess
         output.Log.AddTo(builder.Logging);
         builder.Services
             .AddSingleton(output.Queue)
-            .Configure<HostOptions>(options => options.ShutdownTimeout = config.Settings.Request.Timeout + TimeToEnd)
+            .Configure<HostOptions>(options => options.ShutdownTimeout = ShutdownTimeoutOf(config.Settings))
             .AddSingleton<IHostLifetime>(services => WindowsService.IsCurrent ? WindowsService.Lifetime(services)
                 : new SignalLifetime(
-                    services.GetRequiredService<IHostApplicationLifetime>(),
+                    services.GetRequiredService<IHostApplicationLifetime>(), services.GetRequiredService<RunningHttp>(),
                     services.GetRequiredService<NodeLoggers>().CreateLogger<SignalLifetime>(), log))
             .AddHostedService(_ => new MallocTrimmer(config.Settings.Storage.MemoryBytes))
             .AddDynamoNode(config)
             .AddDynamoHttp(config.Settings);
         return builder.Build();
+    }
+
+    private static TimeSpan ShutdownTimeoutOf(DynamoSettings settings)
+    {
+        var usual = settings.Request.Timeout + TimeToEnd;
+        var needed = ShutdownDelay.TimeAfter(settings);
+        return settings.Http.ShutdownDelay + (needed > usual ? needed : usual);
     }
 
     private static int End(IHost host, NodeOutput output)

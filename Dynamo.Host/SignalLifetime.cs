@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Dynamo.Http;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging;
@@ -7,7 +8,9 @@ namespace Dynamo.Host;
 
 /// <summary>Ends the host on a signal, and tells systemd when the node has started and when it stops.</summary>
 /// <param name="log">Null: the host belongs to its terminal. Otherwise only SIGTERM ends it, and SIGHUP opens its log again.</param>
-internal sealed partial class SignalLifetime(IHostApplicationLifetime application, ILogger<SignalLifetime> logger, LogFile? log) : IHostLifetime, IDisposable
+internal sealed partial class SignalLifetime(
+    IHostApplicationLifetime application, RunningHttp http, ILogger<SignalLifetime> logger, LogFile? log)
+    : IHostLifetime, IDisposable
 {
     private const int SigHup = 1;
     private const nint DefaultAction = 0;
@@ -43,7 +46,9 @@ internal sealed partial class SignalLifetime(IHostApplicationLifetime applicatio
     private void Stop(PosixSignalContext context)
     {
         context.Cancel = true;
-        application.StopApplication();
+        // A second signal ends only the delay: the drain and the handoff still follow.
+        if (application.ApplicationStopping.IsCancellationRequested) _ = http.Hurry.CancelAsync();
+        else application.StopApplication();
     }
 
     private void Reopen(PosixSignalContext context)

@@ -17,7 +17,7 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
     internal const string PortKey = $"{Tcp}.port";
     private const string PublicHostKey = $"{Tcp}.public-hostname";
     private const string PublicPortKey = $"{Tcp}.public-port";
-    private const string Tcp = "akka.remote.dot-netty.tcp";
+    internal const string Tcp = "akka.remote.dot-netty.tcp";
 
     /// <summary>The node's address for clients, as host:port. Not usable with port 0, where the system chooses the port.</summary>
     public string Contact => new NodeAddress(

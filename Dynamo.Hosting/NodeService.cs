@@ -47,7 +47,8 @@ internal sealed class NodeService(
             throw new NodeStartException($"node {_config.Settings.Node.Id} could not start: {Reason(e)}", e);
         }
         _logger.IsUp(_config.Settings.Node.Id, _config.Settings.Cluster.Name, running.Address!.Value, running.Engine!);
-        if (_config.IsOpenToOthers) _warnings.IsOpen(NodeConfig.HostKey, _config.Akka.GetString(NodeConfig.HostKey, ""));
+        if (await BindWarnings.OfLoopbackNameAsync(_config.Akka) is { } loopback) _warnings.IsWarned(loopback);
+        else if (_config.IsOpenToOthers) _warnings.IsOpen(NodeConfig.HostKey, _config.Akka.GetString(NodeConfig.HostKey, ""));
     }
 
     public async Task StopAsync(CancellationToken cancellationToken)

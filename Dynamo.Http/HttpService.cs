@@ -16,14 +16,16 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Dynamo.Http;
 
 /// <summary>Runs HTTP in a host, over a client in the node's own actor system.</summary>
-internal sealed partial class HttpService(DynamoSettings settings, RunningHttp running, IServiceProvider services, NodeLoggers loggers) : IHostedService, IAsyncDisposable, IDisposable
+internal sealed partial class HttpService(DynamoSettings settings, RunningHttp running, IServiceProvider services, NodeLoggers loggers) : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
     private DynamoClient? _client;
     private WebApplication? _app;
+    private (ActorSystem System, NodeAddress Address) _node;
 
     public IHostApplicationLifetime? Lifetime => _app?.Lifetime;
 
@@ -33,6 +35,7 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
             ?? services.GetRequiredService<ActorSystem>();
         var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
         var self = new NodeAddress(address.Host, address.Port ?? 0);
+        _node = (system, self);
         var options = new DynamoClientOptions { Contacts = [self], Timeout = settings.Request.Timeout, NeverBlocks = true };
         _client = DynamoClient.In(system, options with
         {
@@ -65,6 +68,22 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
         AddressReach.Loopback when HostReach.Of(self.Host) != AddressReach.Loopback => null,
         _ => http.GetLeftPart(UriPartial.Authority),
     };
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    // The host calls this before it stops any service, so the node still serves.
+    public async Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        if (_app is null) return;
+        var shutdownTimeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, running.Hurry.Token);
+        await ShutdownDelay.RunAsync(
+            _node.System, _node.Address, settings, shutdownTimeout, loggers.CreateLogger<HttpService>(), end.Token);
+    }
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     // Requests under way may end; a listing that goes on for long is cut.
     public async Task StopAsync(CancellationToken cancellationToken)

@@ -9,4 +9,7 @@ public sealed class RunningHttp
 
     /// <summary>The address as http://host:port; null until HTTP is up.</summary>
     public string? Address { get; internal set; }
+
+    /// <summary>Cancel it to end the <see cref="ShutdownDelay"/>.</summary>
+    internal CancellationTokenSource Hurry { get; } = new();
 }

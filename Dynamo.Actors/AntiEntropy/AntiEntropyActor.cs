@@ -35,6 +35,10 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     private readonly BackgroundFailures _failures = new(Context.GetLogger());
     private readonly ExchangeTurns _turns = new();
     private readonly Queue<Asker> _askers = [];
+    private readonly CurrentMode _mode = CurrentMode.Of(Context.System);
+
+    // The exchanges of a stopping node, one with each peer, and the actors that wait for them.
+    private readonly Dictionary<OpenExchange, IActorRef> _pushes = [];
     private Placement _owners;
     private OpenExchange? _open;
     private Rested? _rest;
@@ -96,6 +100,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             case ViewChanged changed: OnView(changed.View); break;
             case Due.Round: OnRound(); break;
             case Reconcile question: OnReconcile(question); break;
+            case PushRecords push: OnPush(push); break;
             case TreeRoots or TreeNodes or LeafKeys: OnTreeRequest(new(message, Partitions: null)); break;
             case SplitTreeRequest split: OnTreeRequest(new(split.Request, split.Partitions)); break;
             case TreeRequest request: Sender.Tell(Answer(request.Request, request.Partitions)); break;
@@ -103,6 +108,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
                 Sender.Tell(new TreeHashes(TreeAnswers.Hashes(partition, level, indexes, _trees.SentTo(peer))));
                 break;
             case ExchangeQuery: Sender.Tell(new ExchangeReport(_open?.Exchange.Peer, !_trees.Forest.IsBuilt, _keysDiffering)); break;
+            case Answered pushed when _pushes.ContainsKey(pushed.Of): OnAnswer(pushed); break;
             case Answered { Message: Moved, To: ExchangeEffect.Move move } moved when moved.Of == _open: OnMoved(moved, move); break;
             case Answered answered when answered.Of == _open: OnAnswer(answered); break;
             case Rested rested when rested.After.Of == _open: OnAnswer(rested.After); break;
@@ -125,9 +131,14 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         _owners = new Placement(view, _settings.Bucket);
         _trees.Reshape(view.State);
         if (!isSplit) return;
-        while (_askers.TryDequeue(out var asker))
-            asker.By.Tell(new Reconciled(asker.Question, Comparison.Failed, "the ring was split"));
-        if (_open is not null) Close(_open, "was interrupted by a split of the ring");
+        FailAskers("the ring was split");
+        foreach (var open in _pushes.Keys.Append(_open).OfType<OpenExchange>().ToArray())
+            Close(open, "was interrupted by a split of the ring");
+    }
+
+    private void FailAskers(string reason)
+    {
+        while (_askers.TryDequeue(out var asker)) asker.By.Tell(new Reconciled(asker.Question, Comparison.Failed, reason));
     }
 
     // A peer may have voted on a step that this store still syncs, and lost its disk since. Its refill must find that
@@ -177,7 +188,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 
     private void OnRound()
     {
-        if (_open is not null) return;
+        if (_open is not null || _mode.Value.RefusesWrites) return;
         // A running refill compares its partitions itself.
         var copies = new Completeness(View, _settings.Bucket, _engine.Gaps);
         var refilling = copies.Refilling.Where(p => copies.RefillSources(p) is not null);
@@ -195,6 +206,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 
     private void OpenAsked()
     {
+        if (_mode.Value.RefusesWrites) FailAskers("this node is stopping");
         while (_open is null && _askers.TryDequeue(out var asker))
         {
             var (peer, partition) = asker.Question;
@@ -204,28 +216,62 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         }
     }
 
+    // A stop has little time, so its pushes wait neither for the open exchange, nor for each other, nor for the throttle.
+    private void OnPush(PushRecords push)
+    {
+        if (_open?.Asker is { } asker) _askers.Enqueue(asker);
+        _open = null;
+        FailAskers("this node is stopping");
+        var reasons = push.Partitions.Select(partition => ExchangeTurns.WhyNot(push.Peer, partition, View, _trees.Forest));
+        if (reasons.FirstOrDefault(reason => reason is not null) is { } why)
+        {
+            Sender.Tell(new RecordsPushed(why));
+            return;
+        }
+        var open = ExchangeWith(push.Peer, push.Partitions, asker: null, ExchangeDirection.Push);
+        _pushes[open] = Sender;
+        Begin(open);
+    }
+
     private void Open(NodeId peer, IEnumerable<int> partitions, Asker? asker)
+    {
+        var direction = asker is { Question.IsTwoWay: false } ? ExchangeDirection.Pull : ExchangeDirection.Both;
+        _open = ExchangeWith(peer, partitions, asker, direction);
+        Begin(_open);
+    }
+
+    private OpenExchange ExchangeWith(NodeId peer, IEnumerable<int> partitions, Asker? asker, ExchangeDirection direction)
     {
         var address = View.AddressOf(peer)!.Value;
         var shared = _trees.SharedWith(peer, View);
+        var isPush = direction == ExchangeDirection.Push;
         var exchange = new Exchange(
-            peer, [.. partitions.Select(shared.Root)], asker is not null, shared, _trees.TryRead, _limits,
+            peer, [.. partitions.Select(shared.Root)], isPush || asker is not null, shared, _trees.TryRead, _limits,
             // During a ring change, a stream would store only the keys that this node is going to own.
-            mayStream: asker is null or { Question.MayStream: true } && View.State.Ring.IsSettled,
-            isOneWay: asker is { Question.IsTwoWay: false })
+            mayStream: !isPush && asker is null or { Question.MayStream: true } && View.State.Ring.IsSettled, direction)
         {
             WillRead = _trees.Preload,
         };
-        _open = new OpenExchange(
+        return new OpenExchange(
             exchange, NodePaths.Of(Context.System, peer, address, NodePaths.AntiEntropy), NodePaths.Of(Context.System, peer, address, NodePaths.Replica),
             NodePaths.Of(Context.System, peer, address, NodePaths.Scanner), asker);
+    }
+
+    private void Begin(OpenExchange open)
+    {
         var effects = new List<ExchangeEffect>();
-        exchange.Begun(effects);
-        CarryOut(_open, effects);
+        open.Exchange.Begun(effects);
+        CarryOut(open, effects);
     }
 
     private void Close(OpenExchange open, string? failure)
     {
+        if (_pushes.Remove(open, out var stopper))
+        {
+            var isWhole = failure is null && open.Exchange.Result == Comparison.Equal;
+            stopper.Tell(new RecordsPushed(isWhole ? null : $"node {open.Exchange.Peer} {failure ?? "may lack a damaged record"}"));
+            return;
+        }
         _open = null;
         var peer = open.Exchange.Peer;
         var result = failure is null ? open.Exchange.Result : Comparison.Failed;

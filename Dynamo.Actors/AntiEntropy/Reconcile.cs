@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Ring;
 
@@ -18,3 +19,9 @@ public sealed record Reconciled(Reconcile Question, Comparison Result, string Re
 
 /// <summary>A two-way exchange has found that this node lacks most of a peer's keys, and has left them to a stream.</summary>
 internal sealed record PartitionLags(int Partition, NodeId Behind);
+
+/// <summary>Asks the anti-entropy of a node that refuses writes to give a peer every record of these partitions now.</summary>
+internal sealed record PushRecords(NodeId Peer, ImmutableArray<int> Partitions);
+
+/// <param name="Failure">Null: the peer has stored them all.</param>
+internal sealed record RecordsPushed(string? Failure);

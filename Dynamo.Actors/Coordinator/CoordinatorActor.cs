@@ -19,6 +19,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(100);
     private readonly RequestContext _context;
     private readonly LinearizableRequests _linearizable;
+    private readonly RecentClients _clients = RecentClients.Of(Context.System);
     private readonly int _index;
     private ClusterView _alternateView;
     private ulong _stateHash;
@@ -58,7 +59,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
             case Sweep: OnSweep(); break;
             case Flush: OnFlush(); return;
             case ViewChanged changed: OnView(changed); return;
-            case DrainRequest drain: OnDrain(drain); return;
+            case CountInFlight: Sender.Tell(OpenRequests()); return;
             default: Unhandled(message); return;
         }
         // The flush queues behind the mailbox, so that the messages already there join the same batches.
@@ -86,6 +87,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     private void Admit(ClientBatch batch)
     {
         _context.Node.Routing.Received(_index, batch);
+        _clients.Heard(Sender, _context.Now);
         DetectPause();
         for (_taken = 0; _taken < batch.Requests.Length;)
             if (_context.Admission.Admit(batch.Requests[_taken++], Sender) is { } call) Start(call);
@@ -158,12 +160,11 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         foreach (var put in _context.Quorums.All.OfType<QuorumPut>().ToArray()) put.PlanChanged();
     }
 
-    private void OnDrain(DrainRequest drain)
+    private int OpenRequests()
     {
         var admission = _context.Admission;
-        var open = _context.Quorums.Count + admission.Waiting.Count + admission.Deferred.Count + admission.Delegated.Count
+        return _context.Quorums.Count + admission.Waiting.Count + admission.Deferred.Count + admission.Delegated.Count
             + admission.HeavyKeys.WaitingCount + _context.Memory.WaitingCount + _linearizable.WaitingCount;
-        Sender.Tell(new DrainState(drain.IsOn, open, HintsHeld: 0));
     }
 
     // After a long pause the node may have been removed. Buffered requests arrive before the gossiper reports that.
@@ -183,6 +184,9 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
 
     /// <summary>Checks deadlines and adapts the concurrency limit.</summary>
     internal sealed record Sweep;
+
+    /// <summary>The response is the number of requests that have not ended.</summary>
+    internal sealed record CountInFlight;
 
     private sealed record Flush;
 }

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Dynamo.Core.Gossip;
-using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
@@ -27,7 +26,7 @@ internal static class Relay
         var coordinators = replicas.Choose(view)
             .Select(participant => participant.Node).Except([first])
             .OrderBy(node => !isConditional && node == view.Self).Prepend(first)
-            .Where(node => MayRespond(view, node))
+            .Where(node => StopNotices.MayRespond(view, node))
             .Select(node => node == view.Self ? context.Asks.Owner : context.Replicas.ActorOf(node, NodePaths.Coordinator));
         return TryInTurnAsync(context, call, [.. coordinators.OfType<IActorRef>()], staysWithBusy: isConditional);
     }
@@ -36,15 +35,10 @@ internal static class Relay
     /// <inheritdoc cref="StartAsync(RequestContext, ClientCall, NodeId, ReplicaSet)" path="/remarks"/>
     public static Task<ClientReply> StartAsync(RequestContext context, ClientCall call, IEnumerable<NodeId> nodes)
     {
-        var coordinators = nodes.Where(node => MayRespond(context.View, node))
+        var coordinators = nodes.Where(node => StopNotices.MayRespond(context.View, node))
             .Select(node => context.Replicas.ActorOf(node, NodePaths.Coordinator));
         return TryInTurnAsync(context, call, [.. coordinators.OfType<IActorRef>()], staysWithBusy: true);
     }
-
-    // A node that has stopped counts as up until its peers notice its end. A put sent to it would time out in doubt.
-    // Below feature level 0.12.0, only the mark of its handoff tells.
-    private static bool MayRespond(ClusterView view, NodeId node) =>
-        node == view.Self || !(StopNotices.IsGiven(view.State, node) || CleanStops.HasStopped(view.State, node));
 
     private static async Task<ClientReply> TryInTurnAsync(
         RequestContext context, ClientCall call, IActorRef[] coordinators, bool staysWithBusy)

@@ -9,7 +9,6 @@ using Dynamo.Core.Backup;
 using Dynamo.Core.Disasters;
 using Dynamo.Core.FailureDetection;
 using Dynamo.Core.Gossip;
-using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
@@ -195,9 +194,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case AdoptFoundings adopt: OnAdoptFoundings(adopt); break;
             case RecoverRing recover: OnRecoverRing(recover); break;
             case EnforcementQuery query: OnEnforcementQuery(query); break;
-            case DrainRequest drain: OnDrain(drain); break;
             case BucketStatesRequest request: Sender.Tell(Directories.Answer(request, _settings, _view.State)); break;
-            case DirectoryRequest request: Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _mode.Value.IsDrained)); break;
+            case DirectoryRequest request: OnDirectoryRequest(request); break;
             case SavedDirectoryRequest: OnSavedDirectoryRequest(); break;
             default: Unhandled(message); break;
         }
@@ -376,11 +374,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         if (state.Level > _view.Level && !_view.Ring.IsNone) _log.Info("the feature level is now {0}", state.Level.Release());
         // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
         if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
-        // An empty store can reach the incarnation in which its predecessor stopped. A higher one ends that clean stop.
-        if (!_mode.Value.IsDrained && CleanStops.HasStopped(state, _self.Id))
-            state = state.With(_self = OwnMember.Refute(_self, _self.Incarnation));
+        (_self, state) = _mode.Value.EndFormerStop(_self, state);
         state = _store.On(new StoreEvent.Adopting(), state);
-        if (!_mode.Value.IsDrained) state = StopNotices.Withdraw(state, _self.Id);
         foreach (var reconcile in _reconcilers) state = reconcile(_view, state);
         foreach (var (bucket, _) in _view.State.OpenMoves.Where(open => state.OpenMoveOf(open.Key) is null))
             _log.Info("bucket {0}: the change of N is complete", bucket);
@@ -440,20 +435,18 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         Sender.Tell(answer);
     }
 
-    private void OnDrain(DrainRequest drain)
-    {
-        if (drain.IsOn) return;
-        // Withdraws a stop that the node learned of while it was drained. Until then, peers relay no put to it.
-        Adopt(_view.State);
-        Publish();
-    }
-
     private void OnEnforcementQuery(EnforcementQuery query)
     {
         var response = new Enforcement(
             _access.Policy.Hash, [.. AccessWarnings.ForCommands(Context.System, _view.State, _settings.Cluster.Name)]);
         if (!query.Saves) Sender.Tell(response);
         else _saver.SaveEntriesAsync(_view).PipeTo(Sender, Self, () => response, _ => response with { Hash = 0 });
+    }
+
+    private void OnDirectoryRequest(DirectoryRequest request)
+    {
+        RecentClients.Of(Context.System).Heard(Sender, Context.System.Scheduler.MonotonicClock);
+        Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _mode.Value.IsDrained));
     }
 
     private void OnSavedDirectoryRequest()

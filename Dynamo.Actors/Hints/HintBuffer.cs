@@ -55,7 +55,6 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
             case HintsRequest: Sender.Tell(new HintsHeld([.. engine.HintCounts().Select(c => new HintsFor(c.Owner, c.Hints))])); break;
             case HintKeysRequest asked: ListKeys(asked); break;
             case ViewChanged changed: OnView(changed.View); break;
-            case DrainRequest: break;
             default: base.OnReceive(message); break;
         }
     }

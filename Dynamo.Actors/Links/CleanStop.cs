@@ -1,4 +1,5 @@
 using Akka.Event;
+using Dynamo.Actors.AntiEntropy;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Links;
 using Dynamo.Protocol;
@@ -37,16 +38,23 @@ internal static class CleanStop
     {
         var (owners, self) = (node.Owners, node.View.Self);
         if (CleanStops.Down(node.View) is [var down, ..]) throw new LinkException($"node {down} is down");
-        await node.AskAsync<RefuseWrites>(node.ActorOf(self, NodePaths.Replica), new RefuseWrites());
+        await node.AskAsync<RefuseWrites>(node.Root, new RefuseWrites());
         await node.InTurn(node.Engine.WriteAsync([]));
         if (node.Engine.Figures.Hints > 0) throw new LinkException("it holds hints");
-        for (var partition = 0; partition < node.View.Ring.PartitionCount; partition++)
-        {
-            var (first, last) = node.View.Ring.Tokens(partition);
-            if (owners.IsOwner(self, partition)) await node.ReconcileAsync(partition, owners.Owners(partition));
-            else if (node.Engine.ScanSummaries(first, last, null, 1).Count > 0)
-                throw new LinkException("its handoff has not ended");
-        }
+        var partitions = Enumerable.Range(0, node.View.Ring.PartitionCount).ToLookup(p => owners.IsOwner(self, p));
+        foreach (var (first, last) in partitions[false].Select(node.View.Ring.Tokens))
+            if (node.Engine.ScanSummaries(first, last, null, 1).Count > 0) throw new LinkException("its handoff has not ended");
+        var pushes =
+            from partition in partitions[true]
+            from peer in owners.Owners(partition)
+            where peer != self
+            group partition by peer into shared
+            select new PushRecords(shared.Key, [.. shared]);
+        var antiEntropy = node.ActorOf(self, NodePaths.AntiEntropy);
+        var timeout = node.Settings.Transfers.CompareTimeout;
+        var results = await node.InTurn(Task.WhenAll(pushes.Select(push => antiEntropy.Ask<RecordsPushed>(push, timeout))));
+        if (results.FirstOrDefault(result => result.Failure is not null) is { Failure: { } failure })
+            throw new LinkException(failure);
         if (!CleanStops.IsPossible(node.Owners) || node.View.Ring.Epoch != owners.View.Ring.Epoch)
             throw new LinkException("the ring has changed");
     }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
+using Akka.Remote;
 using Dynamo.Actors.Access;
 using Dynamo.Actors.AntiEntropy;
 using Dynamo.Actors.Background;
@@ -121,6 +122,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         Timers.StartPeriodicTimer("gauges", GaugesDue.Instance, GaugesInterval);
+        Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
         try
         {
             StartActors();
@@ -165,7 +167,6 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 _mode.On(ModeEvent.RenewalEnded);
                 StartActors();
                 MoveDeadLetters(from: _receptionist, to: Self);
-                foreach (var child in Mode.IsDrained ? Context.GetChildren() : []) Brief(child);
                 break;
             case DeadLetter letter: Redeliver(letter); break;
             case StoreNotRenewed failed: Fail(failed.Reason, null); break;
@@ -181,7 +182,15 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 if (_last is { } last) _gauges.Take(Status(), last.View, Copies(last.View));
                 break;
             case LinksMeasured links: _gauges.Links = links; break;
+            case DisassociatedEvent closed:
+                RecentClients.Of(Context.System).Disconnected(closed.RemoteAddress, Context.System.Scheduler.MonotonicClock);
+                break;
+            case StopDelayed: _mode.On(ModeEvent.StopDelayed); break;
             case StopRequest: OnStopRequest(); break;
+            case RefuseWrites:
+                _mode.On(ModeEvent.HandOffBegan);
+                Context.Child(Named(NodePaths.Replica)).Forward(message);
+                break;
             case ServesHttp serves: _http = serves.Address; break;
             case ChangeState: Context.Child(NodePaths.Gossiper).Forward(message); break;
             case PartitionReceived or HandedAllOff or BucketMoved: Context.Child(NodePaths.Gossiper).Tell(message); break;
@@ -349,10 +358,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     // A restarted actor has lost the state that only this one holds. A failed child's mailbox is suspended, so these messages precede all later ones.
     private void Brief(IActorRef actor)
     {
-        var name = actor.Path.Name;
-        if (_last is { } last && name != NodePaths.Gossiper) actor.Tell(last);
-        if (Mode.IsDrained && (name == NodePaths.Gossiper || _coordinators.Contains(actor) || name == Named(NodePaths.Hints)))
-            actor.Tell(new DrainRequest(IsOn: true), ActorRefs.NoSender);
+        if (_last is { } last && actor.Path.Name != NodePaths.Gossiper) actor.Tell(last);
     }
 
     private void Fail(string words, Exception? cause)
@@ -400,31 +406,35 @@ public sealed class NodeActor : UntypedActor, IWithTimers
 
     private void OnDrain(DrainRequest drain)
     {
-        var counted = DrainAsync(drain.IsOn ? ModeEvent.DrainOn : ModeEvent.DrainOff);
-        var isOn = Mode.IsDrained;
-        counted.PipeTo(Sender, success: all => new DrainState(isOn, InFlight(all), _engine.Figures.Hints));
+        ChangeDrain(drain.IsOn ? ModeEvent.DrainOn : ModeEvent.DrainOff);
+        var isOn = Mode.SeemsDrained;
+        CountInFlightAsync().PipeTo(Sender, success: inFlight => new DrainState(isOn, inFlight, _engine.Figures.Hints));
     }
 
     private void OnStopRequest()
     {
+        ChangeDrain(ModeEvent.StopBegan);
         var (gossiper, links) = (Context.Child(NodePaths.Gossiper), Context.Child(NodePaths.Links));
         var view = Mode.RenewsStore ? null : _last?.View;
-        DrainAsync(ModeEvent.StopBegan).PipeTo(Sender, success: all => new StopProgress(InFlight(all), view, gossiper, links));
+        CountInFlightAsync().PipeTo(Sender, success: inFlight => new StopProgress(inFlight, view, gossiper, links));
     }
 
-    private Task<DrainState[]> DrainAsync(ModeEvent happened)
+    private void ChangeDrain(ModeEvent happened)
     {
         var wasDrained = Mode.IsDrained;
         _mode.On(happened);
-        var drain = new DrainRequest(Mode.IsDrained);
         // Who drains a node asks again until it is done.
-        if (drain.IsOn != wasDrained) ChangeLog.Add(Context.System, _log, Sender, drain, drain);
-        Context.Child(Named(NodePaths.Hints)).Tell(drain);
-        Context.Child(NodePaths.Gossiper).Tell(drain);
-        return Task.WhenAll(_coordinators.Select(coordinator => coordinator.Ask<DrainState>(drain, _settings.Request.Timeout)));
+        if (Mode.IsDrained == wasDrained) return;
+        var change = new DrainRequest(Mode.IsDrained);
+        ChangeLog.Add(Context.System, _log, Sender, change, change);
     }
 
-    private static int InFlight(DrainState[] coordinators) => coordinators.Sum(state => state.InFlight);
+    private async Task<int> CountInFlightAsync()
+    {
+        var request = new CoordinatorActor.CountInFlight();
+        var counts = await Task.WhenAll(_coordinators.Select(actor => actor.Ask<int>(request, _settings.Request.Timeout)));
+        return counts.Sum();
+    }
 
     private Completeness Copies(ClusterView view) => new(view, _settings.Bucket, _engine.Gaps) { Losses = _losses.UpToN };
 
@@ -448,7 +458,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         return new NodeStatus(
             _self.Id, ProductVersion.Text, Environment.ProcessId, (long)uptime.TotalMilliseconds, _engine.Name,
             _last is { View: { IsInDoubt: false } view } ? view.Ring.Epoch : 0, _last?.View.State.Members.Count ?? 0, _last?.StateHash ?? 0, [.. _last?.View.Unreachable.Order() ?? Enumerable.Empty<Core.Ring.NodeId>()],
-            figures.Keys, figures.Bytes, figures.Hints, pace.Share, pace.P99Ms, Mode.IsDrained, _clock.LeadMs, _clock.IsOff, _engine.Failure ?? _engine.Space.Refusal ?? "")
+            figures.Keys, figures.Bytes, figures.Hints, pace.Share, pace.P99Ms, Mode.SeemsDrained, _clock.LeadMs, _clock.IsOff, _engine.Failure ?? _engine.Space.Refusal ?? "")
         {
             Warnings = [.. warnings.OfType<string>()],
             Requests = _requests.Now,

@@ -1,4 +1,6 @@
 using Akka.Actor;
+using Akka.Event;
+using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Links;
 using Dynamo.Actors.Membership;
 using Dynamo.Core.Gossip;
@@ -6,6 +8,9 @@ using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Node;
+
+/// <summary>The node is going to stop, and serves until the <see cref="StopRequest"/>.</summary>
+internal sealed record StopDelayed;
 
 /// <summary>Drains a node for the rest of its life. The response is <see cref="StopProgress"/>.</summary>
 internal sealed record StopRequest;
@@ -28,16 +33,29 @@ internal sealed class StopSequence(ActorSystem system, IActorRef node, TimeSpan 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(200);
 
+    // A request that has crossed the last hint must still be refused, or it would time out in doubt.
+    private static readonly TimeSpan LastRefusals = TimeSpan.FromMilliseconds(100);
+
     private TimeSpan Now => system.Scheduler.MonotonicClock;
+
+    /// <summary>For a node whose root actor responds at once. The last poll of each wait may begin just before its timeout.</summary>
+    public static TimeSpan MaxDuration(TimeSpan timeout)
+    {
+        var notice = NoticeTimeout + PollTimeout;
+        return timeout + DrainInterval + (timeout > notice ? timeout : notice) + LastRefusals;
+    }
 
     public async Task RunAsync()
     {
         try
         {
-            await DrainAsync();
+            TellClients(await DrainAsync());
             var progress = await AwaitRequestsAsync();
             if (progress.View is not { } view) return;
             await Task.WhenAll(GiveNoticeAsync(progress.Gossiper, view), HandOffAsync(progress.Links));
+            // Once more, because a directory from a peer without the notice has erased the first hint.
+            TellClients(progress);
+            await PauseAsync(LastRefusals);
         }
         catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
         {
@@ -59,7 +77,23 @@ internal sealed class StopSequence(ActorSystem system, IActorRef node, TimeSpan 
         }
     }
 
-    private async Task HandOffAsync(IActorRef links) => await TryAskAsync<CleanStopEnded>(links, new CleanStopRequest(), timeout);
+    /// <summary>Sends the response of a drained node to a request for the directory, which clients also take unasked.</summary>
+    private void TellClients(StopProgress progress)
+    {
+        if (progress.View is not { } view) return;
+        var hint = Directories.Unchanged(view, isDraining: true);
+        var provider = ((ExtendedActorSystem)system).Provider;
+        foreach (var client in RecentClients.Of(system).All) provider.ResolveActorRef(client).Tell(hint, node);
+    }
+
+    private async Task HandOffAsync(IActorRef links)
+    {
+        if (await TryAskAsync<CleanStopEnded>(links, new CleanStopRequest(), timeout) is not null) return;
+        Logging.GetLogger(system, "stop").Warning(
+            "the handoff did not end within {0} s (dynamo.request.timeout): the peers may lack some of this node's records "
+                + "until it runs again, and recovery points and 'dynamo admin sync' wait for it",
+            timeout.TotalSeconds);
+    }
 
     /// <summary>Gives the node's <see cref="StopNotices">notice</see>, and waits until its live peers have it.</summary>
     private async Task GiveNoticeAsync(IActorRef gossiper, ClusterView view)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Calls;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Linearizable;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -36,7 +37,8 @@ internal sealed class DueRounds(DynamoSettings settings, ActorSystem system)
     }
 
     private ImmutableArray<NodeId> RouteOf(ClusterView view, StorageKey key) =>
-        new Electorate(view.State, key, view.State.ReplicasOf(key, settings.Bucket)).Route(view);
+        new Electorate(view.State, key, view.State.ReplicasOf(key, settings.Bucket)).Route(view)
+            .RemoveAll(node => !StopNotices.MayRespond(view, node));
 
     // This node refuses the round while it is drained, but the other primaries still leave the key to it.
     private async Task<ClientReply?> CloseAsync(StorageKey key, ImmutableArray<NodeId> route, ClusterView view)

@@ -76,6 +76,9 @@ public sealed record HttpSettings(bool IsEnabled, string Hostname, int Port, int
 {
     /// <summary>A PEM file; empty: the certificate's file has the key.</summary>
     public string CertificateKey { get; init; } = "";
+
+    /// <summary>How long a stopping node goes on serving while it is not ready.</summary>
+    public TimeSpan ShutdownDelay { get; init; }
 }
 
 /// <param name="OtlpEndpoint">Null: metrics and traces are sent nowhere.</param>
@@ -313,6 +316,7 @@ public sealed partial record DynamoSettings(
         http.Section("certificate").Text("password"))
     {
         CertificateKey = http.Section("certificate").Text("key"),
+        ShutdownDelay = http.Duration("shutdown-delay", TimeSpan.Zero, 5 * Minute),
     };
 
     private static TelemetrySettings ReadTelemetry(SettingsReader telemetry) => new(

@@ -32,11 +32,11 @@ internal sealed class StorageReplica : UntypedActor
     private readonly IActorRef[] _readers;
     private readonly FencedPeers _fenced = new();
     private readonly StoreFence _fence = StoreFence.Of(Context.System);
+    private readonly CurrentMode _mode = CurrentMode.Of(Context.System);
     private readonly TimeSpan? _requestTimeout;
     private readonly bool _sharesCachedReads;
     private int _lastReader;
     private FeatureLevel _level;
-    private bool _isStopping;
 
     public StorageReplica(
         NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes, TimeSpan? requestTimeout,
@@ -52,6 +52,8 @@ internal sealed class StorageReplica : UntypedActor
     }
 
     private ClusterState State => _acceptor.View.State;
+
+    private bool RefusesWrites => _mode.Value.RefusesWrites;
 
     private bool TellsRefusal => _level >= FeatureLevel.V070 && (_engine.Failure ?? _engine.Space.Refusal) is not null;
 
@@ -71,7 +73,7 @@ internal sealed class StorageReplica : UntypedActor
         {
             case StoreRequest request when _fence.Blocks(request, Sender): break;
             case ReadBatch reads: Read(reads); break;
-            case StepBatch steps when _isStopping || _fenced.Has(Sender): Sender.Tell(Votes.Abstaining(steps)); break;
+            case StepBatch steps when RefusesWrites || _fenced.Has(Sender): Sender.Tell(Votes.Abstaining(steps)); break;
             case StepBatch steps: _acceptor.Begin(steps, Sender, _reads, NextReader); break;
             case Acceptor.Performed steps: OnDone(_acceptor.Finish(steps)); break;
             // The sync follows all writes that this actor has taken.
@@ -92,15 +94,13 @@ internal sealed class StorageReplica : UntypedActor
                 _acceptor.View = changed.View;
                 _engine.UseFeatureLevel(_level);
                 break;
-            case RefuseWrites:
-                _isStopping = true;
-                Sender.Tell(message);
-                break;
+            // The mode has changed already, so the store has every write that this actor will ever take.
+            case RefuseWrites: Sender.Tell(message); break;
             // Anti-entropy brings only records that a peer keeps.
-            case WriteBatch writes when _isStopping && writes.Items.Any(item => item.Cause != WriteCause.AntiEntropy):
+            case WriteBatch writes when RefusesWrites && writes.Items.Any(item => item.Cause != WriteCause.AntiEntropy):
                 Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused));
                 break;
-            case MintBatch when _isStopping:
+            case MintBatch when RefusesWrites:
                 Sender.Tell(new Status.Failure(new StoreException("the node is stopping")));
                 break;
             case WriteBatch writes when _fenced.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;

@@ -36,17 +36,17 @@ public sealed class Exchange
     /// <param name="isForTransfer">The exchange serves a transfer, which needs every key compared: it fails where another exchange passes over keys.</param>
     /// <param name="read">Reads the node's current set of a key; null: the record cannot be read.</param>
     /// <param name="mayStream">See <see cref="TreeWalk.MayStream"/>.</param>
-    /// <param name="isOneWay">Nothing is sent to the peer, so a peer with a full disk can serve as a source.</param>
     public Exchange(
         NodeId peer, ImmutableArray<RootHash> roots, bool isForTransfer, Forest forest,
-        Func<StorageKey, VersionSet?> read, PullLimits limits, bool mayStream = false, bool isOneWay = false)
+        Func<StorageKey, VersionSet?> read, PullLimits limits, bool mayStream = false,
+        ExchangeDirection direction = ExchangeDirection.Both)
     {
         Peer = peer;
         _roots = roots;
         _isForTransfer = isForTransfer;
         _read = read;
         _limits = limits;
-        _walk = new TreeWalk(forest) { MayStream = mayStream, IsOneWay = isOneWay };
+        _walk = new TreeWalk(forest) { MayStream = mayStream, Direction = direction };
     }
 
     public NodeId Peer { get; }
@@ -76,7 +76,9 @@ public sealed class Exchange
 
     /// <summary>The result of an exchange that has closed without a failure.</summary>
     public Comparison Result => !ToStream.IsEmpty ? Comparison.NeedsStream
-        : _metUnreadable || _walk.HasSkipped ? Comparison.Skipped : Comparison.Equal;
+        : _metUnreadable || _walk.HasSkipped || _walk.HasEndedEarly ? Comparison.Skipped : Comparison.Equal;
+
+    private bool IsPush => _walk.Direction == ExchangeDirection.Push;
 
     public void Begun(List<ExchangeEffect> effects) => effects.Add(new ExchangeEffect.AskRoots(_roots));
 
@@ -90,7 +92,7 @@ public sealed class Exchange
             return;
         }
         var asked = _roots.Select(r => r.Partition).ToHashSet();
-        _walk.Begin([.. differing.Where(asked.Contains)], ExchangeTurns.MostInVain(_roots.Length));
+        _walk.Begin([.. differing.Where(asked.Contains)], IsPush ? int.MaxValue : ExchangeTurns.MostInVain(_roots.Length));
         GoOn(effects);
     }
 
@@ -144,7 +146,7 @@ public sealed class Exchange
                 continue;
             }
             if (!mine.Includes(theirs)) here.Add(new HeldSet(key, theirs));
-            if (!_walk.IsOneWay && !theirs.Includes(mine)) there.Add(new HeldSet(key, mine));
+            if (_walk.Direction != ExchangeDirection.Pull && !theirs.Includes(mine)) there.Add(new HeldSet(key, mine));
         }
         BytesMoved += here.Concat(there).Sum(held => held.Set.ValueBytes);
         effects.Add(new ExchangeEffect.Move(here.ToImmutable(), there.ToImmutable()));
@@ -187,10 +189,12 @@ public sealed class Exchange
             Close("refuses some keys, or cannot send them", effects);
             return;
         }
-        _moving = NextToMove();
-        if (!_moving.IsEmpty) effects.Add(new ExchangeEffect.Pull(_moving));
-        else if (_walk.NextQuestion() is { } question) effects.Add(question);
-        else Close(null, effects);
+        // Each move waits for the peer's sync, so a push gathers the keys of many partitions first.
+        var gathers = IsPush && _together.Count < _limits.Keys && _walk.NextQuestion() is not null;
+        _moving = gathers ? [] : NextToMove();
+        if (_moving.IsEmpty) effects.Add(_walk.NextQuestion() ?? new ExchangeEffect.Close(null));
+        else if (IsPush) AnsweredSets([.. _moving.Select(_ => new PulledSet(VersionSet.Empty))], effects);
+        else effects.Add(new ExchangeEffect.Pull(_moving));
     }
 
     private ImmutableArray<StorageKey> NextToMove()

@@ -3,6 +3,18 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.AntiEntropy;
 
+/// <summary>Which way an exchange copies the sets that differ.</summary>
+public enum ExchangeDirection
+{
+    Both,
+
+    /// <summary>Nothing is sent to the peer, so a peer with a full disk can serve as a source.</summary>
+    Pull,
+
+    /// <summary>Nothing is fetched from the peer, and every partition that differs is walked.</summary>
+    Push,
+}
+
 /// <summary>Counts of what one walk compared and what differed.</summary>
 public record struct WalkFigures(int Partitions, int HashesCompared, int KeysCompared, int KeysDiffering);
 
@@ -36,14 +48,17 @@ public sealed class TreeWalk(Forest forest)
     /// <summary>The walk skips a partition of which one side lacks most keys, because a stream copies it faster.</summary>
     public bool MayStream { get; init; }
 
-    /// <summary>Keys that only this node has do not count as differing.</summary>
-    public bool IsOneWay { get; init; }
+    /// <summary>Keys that only the receiving node has do not count as differing.</summary>
+    public ExchangeDirection Direction { get; init; }
 
     /// <summary>The skipped partitions of which this node lacks most keys.</summary>
     public ImmutableArray<int> ToStream { get; private set; } = [];
 
     /// <summary>A partition was left to a stream, in either direction.</summary>
     internal bool HasSkipped { get; private set; }
+
+    /// <summary>The walk has ended before the last partition whose root differs.</summary>
+    internal bool HasEndedEarly => _partitions.Count > 0;
 
     public WalkFigures Figures => _figures;
 
@@ -106,11 +121,18 @@ public sealed class TreeWalk(Forest forest)
         foreach (var (key, digest) in theirs) all[key] = digest;
         _figures.KeysCompared += all.Count + ours.Keys.Count(k => !all.ContainsKey(k));
         var differing = ours.Where(o => all.GetValueOrDefault(o.Key) != o.Value).Select(o => o.Key)
-            .Concat(all.Keys.Where(k => !ours.ContainsKey(k))).Where(k => isShared(k) && (!IsOneWay || all.ContainsKey(k))).ToList();
+            .Concat(all.Keys.Where(k => !ours.ContainsKey(k))).Where(k => isShared(k) && CanBeSent(k)).ToList();
         _figures.KeysDiffering += differing.Count;
         if (TrySkipForStream(differing, ours, all, isCut: cutAt is not null)) return [];
         if (differing.Count > 0) _partitionsLeft = _mostInVain;
         return differing;
+
+        bool CanBeSent(StorageKey key) => Direction switch
+        {
+            ExchangeDirection.Pull => all.ContainsKey(key),
+            ExchangeDirection.Push => ours.ContainsKey(key),
+            _ => true,
+        };
     }
 
     private void CountLeaves(ulong[] ours, ReadOnlySpan<ulong> theirs)

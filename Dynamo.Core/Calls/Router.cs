@@ -13,7 +13,7 @@ namespace Dynamo.Core.Calls;
 public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
 {
     // A node's rank for a request: lower is better.
-    private const int Best = 0, Doubted = 1, NotHeard = 2, Failing = 3;
+    private const int Best = 0, Doubted = 1, NotHeard = 2, Failing = 3, Stopping = int.MaxValue - 1;
 
     // Nodes that one request has probed: enough to find a key's replicas, and few in a cluster of hundreds.
     private const int MaxWanted = 4;
@@ -23,6 +23,9 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
 
     // Requests in flight from which a client counts as busy. One that is not keeps to a key's first replica, which keeps the key's clock short.
     private const int MinBusy = 4;
+
+    // The nodes that have named themselves as unreachable: they are drained, and may fall silent at any moment.
+    private readonly HashSet<NodeId> _stopping = [];
     private Opinion? _opinion;
 
     // The node that has sent State.
@@ -69,7 +72,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
         _present = new NodeTable<Member>();
         foreach (var member in state.Present) _present.Add(member.Id, member);
         Lags.Keep(node => !IsGone(node));
-        if (isHeeded) _opinion = opinion;
+        Note(opinion, isHeeded);
         return true;
     }
 
@@ -77,7 +80,19 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     public void Use(NodeId source, IEnumerable<NodeId> unreachable)
     {
         var opinion = OpinionOf(source, State!, unreachable);
-        if (IsHeeded(opinion)) _opinion = opinion;
+        Note(opinion, IsHeeded(opinion));
+    }
+
+    private void Note(Opinion opinion, bool isHeeded)
+    {
+        if (isHeeded)
+        {
+            _opinion = opinion;
+            // Peers name a stopped node until it runs again.
+            _stopping.IntersectWith(opinion.Unreachable);
+        }
+        if (opinion.Unreachable.Contains(opinion.Source)) _stopping.Add(opinion.Source);
+        else _stopping.Remove(opinion.Source);
     }
 
     // Epochs of different foundings do not compare. A founder that lost its disk also founds anew, but then members
@@ -168,7 +183,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     private NodeId? AnsweringOutside(ClusterState state, ImmutableArray<NodeId> tried)
     {
         foreach (var member in state.Present)
-            if (Reach.Answers(member.Id) && !tried.Contains(member.Id)) return member.Id;
+            if (Reach.Answers(member.Id) && !tried.Contains(member.Id) && !_stopping.Contains(member.Id)) return member.Id;
         return null;
     }
 
@@ -195,6 +210,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     // its turn.
     private int RankOf(NodeId node)
     {
+        if (_stopping.Count > 0 && _stopping.Contains(node)) return Stopping;
         var isDoubted = IsDoubted(node);
         if (Reach.Answers(node)) return isDoubted ? Doubted : Best;
         var failures = Reach.Failures(node);

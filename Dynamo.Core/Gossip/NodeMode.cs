@@ -1,9 +1,14 @@
+using Dynamo.Core.Membership;
+
 namespace Dynamo.Core.Gossip;
 
 /// <summary>The steps of a stop, in their order. A node never goes back to an earlier one.</summary>
 internal enum StopStage
 {
     None,
+
+    /// <summary>The node serves as before, while load balancers learn that it is not ready.</summary>
+    Delayed,
 
     /// <summary>The node is drained for the rest of its life.</summary>
     Draining,
@@ -16,6 +21,7 @@ internal enum ModeEvent
 {
     DrainOn,
     DrainOff,
+    StopDelayed,
     StopBegan,
     HandOffBegan,
     RenewalBegan,
@@ -39,6 +45,11 @@ internal sealed record NodeMode
     /// <summary>The node coordinates no new requests, and takes no hints.</summary>
     public bool IsDrained => IsDrainedByOperator || IsStopping;
 
+    /// <summary>What the status says. Readiness and every release's 'can-stop' count a drained node as absent.</summary>
+    public bool SeemsDrained => IsDrainedByOperator || WillStop;
+
+    public bool WillStop => Stage >= StopStage.Delayed;
+
     public bool IsStopping => Stage >= StopStage.Draining;
 
     public bool RefusesWrites => Stage == StopStage.HandingOff;
@@ -47,10 +58,23 @@ internal sealed record NodeMode
 
     private StopStage Stage { get; init; }
 
+    /// <summary>
+    /// Ends the stop of a former life, whose notice and mark would keep peers from relaying puts to this one. An empty store
+    /// can reach the incarnation in which its predecessor stopped, so the mark may name this very incarnation.
+    /// </summary>
+    public (Member Self, ClusterState State) EndFormerStop(Member self, ClusterState state)
+    {
+        if (!IsStopping) state = StopNotices.Withdraw(state, self.Id);
+        if (RefusesWrites || !StopNotices.HasStopped(state, self.Id)) return (self, state);
+        var successor = OwnMember.Refute(self, self.Incarnation);
+        return (successor, state.With(successor));
+    }
+
     public NodeMode Next(ModeEvent happened) => happened switch
     {
         ModeEvent.DrainOn => this with { IsDrainedByOperator = true },
         ModeEvent.DrainOff => this with { IsDrainedByOperator = false },
+        ModeEvent.StopDelayed => AtLeast(StopStage.Delayed),
         ModeEvent.StopBegan => AtLeast(StopStage.Draining),
         ModeEvent.HandOffBegan => AtLeast(StopStage.HandingOff),
         ModeEvent.RenewalBegan => this with { RenewsStore = true },

@@ -18,6 +18,22 @@ internal static class StopNotices
 
     public static bool IsGiven(ClusterState state, NodeId node) => state.Entries[EntryTag.Stopping, node.Name].IsOn;
 
+    /// <summary>The node has marked the end of its handoff. It refuses all requests, and its process may have ended.</summary>
+    public static bool HasStopped(ClusterState state, NodeId node) =>
+        state.Site[MarkKind.CleanStop, node.Name] is { Stage: MarkStage.Open } mark
+        && state.Members.GetValueOrDefault(node)?.Incarnation == mark.Version;
+
+    /// <summary>Whether a request may be sent to the node. Below feature level 0.12.0, only its handoff tells.</summary>
+    public static bool MayRespond(ClusterView view, NodeId node) =>
+        node == view.Self || !(IsGiven(view.State, node) || HasStopped(view.State, node));
+
+    /// <summary>The nodes that have given notice.</summary>
+    public static IEnumerable<NodeId> Stopping(ClusterState state) =>
+        from entry in state.Entries.All(EntryTag.Stopping)
+        let node = new NodeId(entry.Name)
+        where entry.Entry.IsOn && state.Members.GetValueOrDefault(node) is { IsGone: false }
+        select node;
+
     public static bool AreEqual(ClusterState a, ClusterState b) =>
         a.Entries.All(EntryTag.Stopping).SequenceEqual(b.Entries.All(EntryTag.Stopping));
 

@@ -1,3 +1,4 @@
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -21,7 +22,7 @@ internal static class CleanStops
 
     /// <summary>The only member that is down, if it has stopped cleanly and no peer has seen it since.</summary>
     public static NodeId? Excused(Placement owners) =>
-        Down(owners.View) is [var node] && owners.Sizes[0] > 1 && HasStopped(owners.View.State, node) ? node : null;
+        Down(owners.View) is [var node] && owners.Sizes[0] > 1 && StopNotices.HasStopped(owners.View.State, node) ? node : null;
 
     /// <summary>The members that are down and hold up a proof.</summary>
     public static NodeId[] Awaited(Placement owners) => Excused(owners) is null ? Down(owners.View) : [];
@@ -46,9 +47,4 @@ internal static class CleanStops
         }
         return state;
     }
-
-    /// <summary>The node refuses all requests until it restarts, and its process may already have ended.</summary>
-    public static bool HasStopped(ClusterState state, NodeId node) =>
-        state.Site[MarkKind.CleanStop, node.Name] is { Stage: MarkStage.Open } mark
-        && state.Members.GetValueOrDefault(node)?.Incarnation == mark.Version;
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Actor;
 using Dynamo.Actors.Access;
+using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Http.Access;
@@ -80,11 +81,14 @@ internal static class HttpApp
 
         var app = builder.Build();
         var isLoopback = IPAddress.IsLoopback(address);
+        var mode = CurrentMode.Of(system);
         app.Use(next => http =>
         {
             // Caches may otherwise reuse a 200, 300 or 404 without revalidating it (RFC 9111, 4.2.2).
             http.Response.Headers.CacheControl = "no-cache";
             http.Response.Headers.XContentTypeOptions = "nosniff";
+            // The caller then connects anew, and its load balancer picks another node. HTTP/2 is told by GOAWAY at the end.
+            if (mode.Value.WillStop && !HttpProtocol.IsHttp2(http.Request.Protocol)) http.Response.Headers.Connection = "close";
             return next(http);
         });
         app.UseMiddleware<ErrorAnswers>();

@@ -15,12 +15,15 @@ internal static class Addresses
     /// <summary>The addresses to try in turn for a host name or an IP address.</summary>
     /// <returns>At least one, of the family that <c>dns-use-ipv6</c> prefers before the other.</returns>
     /// <exception cref="SocketException">There is no such host, or it has no address of an enforced family.</exception>
-    public static async Task<IPAddress[]> Resolve(string host, SocketTransportSettings settings, CancellationToken cancellation)
+    public static Task<IPAddress[]> Resolve(string host, SocketTransportSettings settings, CancellationToken cancellation) =>
+        Resolve(host, settings.DnsUseIpv6, settings.EnforceIpFamily, cancellation);
+
+    public static async Task<IPAddress[]> Resolve(string host, bool prefersIpv6, bool enforcesFamily, CancellationToken cancellation)
     {
         if (IPAddress.TryParse(host, out var address)) return [address];
-        var family = settings.DnsUseIpv6 ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
+        var family = prefersIpv6 ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
         var found = await NameLookups.Default.ResolveAsync(host, cancellation);
-        var usable = settings.EnforceIpFamily ? found.Where(a => a.AddressFamily == family) : found.OrderBy(a => a.AddressFamily == family ? 0 : 1);
+        var usable = enforcesFamily ? found.Where(a => a.AddressFamily == family) : found.OrderBy(a => a.AddressFamily == family ? 0 : 1);
         IPAddress[] addresses = [.. usable];
         return addresses.Length > 0 ? addresses : throw new SocketException((int)SocketError.HostNotFound);
     }

@@ -46,10 +46,11 @@ public sealed class HttpNode : IAsyncLifetime
             """);
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Services.AddDynamoNode(config).AddDynamoHttp(config.Settings);
+        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout += config.Settings.Http.ShutdownDelay);
         _host = builder.Build();
     }
 
-    public string Address => _host.Services.GetRequiredService<RunningHttp>().Address!;
+    public string Address => Running.Address!;
 
     internal ActorSystem Actors => _host.Services.GetRequiredService<ActorSystem>();
 
@@ -57,7 +58,11 @@ public sealed class HttpNode : IAsyncLifetime
     internal void AnnounceStop() =>
         _host.Services.GetServices<IHostedService>().OfType<HttpService>().Single().Lifetime!.StopApplication();
 
+    internal RunningHttp Running => _host.Services.GetRequiredService<RunningHttp>();
+
     internal Task StartAsync() => _host.StartAsync();
+
+    internal Task StopAsync() => _host.StopAsync();
 
     public async Task InitializeAsync()
     {

@@ -59,6 +59,8 @@ internal static class Courses
         ["CallersShareOneQueue"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodSharedClient),
         ["BucketsShareOneLimit"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodCoordinators),
         ["StopsUnannounced"] = new(Rule.Available, StopCourses.Options, StopCourses.StopBesideDeadMember),
+        ["ClientsNotTold"] = new(Rule.Available, new(Nodes: 3), StopCourses.PutFromIdleClient),
+        ["WalksEndEarly"] = new(Rule.RecoveryPoint, HandoffCourses.Options, HandoffCourses.StopWithSoleCopy),
         ["FoundingsShareCalls"] = new(
             Rule.RecoveryHolds, Three with { Grace = TimeSpan.FromSeconds(4) },
             AbandonedRecovery.StrayIntoRunningCluster),

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.TestKit;
 using Dynamo.Actors.Coordinator;
+using Dynamo.Actors.Membership;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
@@ -213,11 +214,11 @@ public sealed class PutBatchTests : CoordinatorTest
         Ask(Get(keys[0]) with { Quorum = null! });
         Replies<RequestFailed>(2);
 
-        // The restarted coordinator has no view. Another restart would end the drain.
-        Coordinator.Tell(new DrainRequest(IsOn: true), Hints);
+        // Another restart would lose this view.
+        Coordinator.Tell(new ViewChanged(View with { IsInDoubt = true }, 0));
         Replica.Reply(new Status.Failure(new IOException("the disk is full")));
         Ask(Get(keys[0]));
-        Assert.Contains("is being drained", Replies<RequestFailed>(1)[0].Reason, StringComparison.Ordinal);
+        Assert.Contains("is confirming its membership", Replies<RequestFailed>(1)[0].Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -274,7 +275,7 @@ public sealed class PutBatchTests : CoordinatorTest
     private int InFlight()
     {
         var asker = CreateTestProbe();
-        Coordinator.Tell(new DrainRequest(IsOn: false), asker);
-        return asker.ExpectMsg<DrainState>(Given.Long).InFlight;
+        Coordinator.Tell(new CoordinatorActor.CountInFlight(), asker);
+        return asker.ExpectMsg<int>(Given.Long);
     }
 }

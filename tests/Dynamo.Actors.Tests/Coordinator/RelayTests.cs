@@ -112,12 +112,12 @@ public sealed class RelayTests(Peers peers) : CoordinatorTest(peers)
         var n2 = Played(Given.N2, NodePaths.Coordinator);
         Ask(Put(KeyOf(Given.N2), "apple"));
         var passed = ExpectPassed(n2);
-        Coordinator.Tell(new DrainRequest(IsOn: true), TestActor);
-        Assert.Equal(1, ExpectMsg<DrainState>(Given.Long).InFlight);
+        Coordinator.Tell(new CoordinatorActor.CountInFlight(), TestActor);
+        Assert.Equal(1, ExpectMsg<int>(Given.Long));
         n2.Reply(new ClientReplies([new PutReply(passed.Id, default, 2, [])], 77));
         ExpectReply<PutReply>();
-        Coordinator.Tell(new DrainRequest(IsOn: true), TestActor);
-        Assert.Equal(0, ExpectMsg<DrainState>(Given.Long).InFlight);
+        Coordinator.Tell(new CoordinatorActor.CountInFlight(), TestActor);
+        Assert.Equal(0, ExpectMsg<int>(Given.Long));
     }
 
     [Fact]

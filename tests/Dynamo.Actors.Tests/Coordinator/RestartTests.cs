@@ -95,8 +95,8 @@ public sealed class RestartTests(Peers peers) : CoordinatorTest(peers)
         Fail();
         Replica.Reply(new KeysPage(new ReplicaPage([], null, IsEnd: true)));
         Client.ExpectMsg<ClientReplies>(Given.Long);
-        Coordinator.Tell(new DrainRequest(IsOn: true), Client);
-        Assert.Equal(0, Client.ExpectMsg<DrainState>(Given.Long).InFlight);
+        Coordinator.Tell(new CoordinatorActor.CountInFlight(), Client);
+        Assert.Equal(0, Client.ExpectMsg<int>(Given.Long));
     }
 
     // A message that the coordinator cannot handle.

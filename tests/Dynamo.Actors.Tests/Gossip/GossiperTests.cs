@@ -4,6 +4,7 @@ using Akka.TestKit;
 using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Membership;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -299,7 +300,7 @@ public sealed class GossiperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
         Assert.Equal((1024, 1 << 20), (directory.Limits.MaxKeyBytes, directory.Limits.MaxValueBytes));
         _gossiper.Tell(new DirectoryRequest(directory.StateHash), _peer);
         Assert.Empty(_peer.ExpectMsg<DirectoryUnchanged>(Given.Long).Unreachable);
-        _gossiper.Tell(new DrainRequest(IsOn: true), _peer);
+        CurrentMode.Of(Sys).On(ModeEvent.DrainOn);
         _gossiper.Tell(new DirectoryRequest(directory.StateHash), _peer);
         Assert.Equal(Given.N1, Assert.Single(_peer.ExpectMsg<DirectoryUnchanged>(Given.Long).Unreachable));
     }

@@ -5,6 +5,7 @@ using Dynamo.Actors.Hints;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -314,7 +315,7 @@ public sealed class HintBufferTests : Akka.TestKit.Xunit2.TestKit, IClassFixture
         var n2 = Play(Given.N2);
         Start("max = 10", Given.N2);
         Assert.Equal([WriteOutcome.Stored], Keep(("a", Given.N2)));
-        _hints.Tell(new DrainRequest(true));
+        CurrentMode.Of(Sys).On(ModeEvent.DrainOn);
         Assert.Equal([WriteOutcome.Refused], Keep(("b", Given.N2)));
         _hints.Tell(new MintBatch([new MintItem(new Mint(new RecordKey(StorageKey.Of("c"), Given.N2), Given.Write("x"), ConflictMode.Siblings))]), TestActor);
         Assert.Contains("being drained", ExpectMsg<Status.Failure>(Given.Long).Cause.Message, StringComparison.Ordinal);
@@ -322,7 +323,7 @@ public sealed class HintBufferTests : Akka.TestKit.Xunit2.TestKit, IClassFixture
         Assert.Equal("a", n2.ExpectMsg<WriteBatch>(Given.Long).Items.Single().Key.ToString());
         n2.Reply(new WriteAnswers([WriteOutcome.Stored]));
         AwaitAssert(() => Assert.Equal(0, _engine.Figures.Hints), Given.Long, Given.Often);
-        _hints.Tell(new DrainRequest(false));
+        CurrentMode.Of(Sys).On(ModeEvent.DrainOff);
         Show(Given.N2);
         Assert.Equal([WriteOutcome.Stored], Keep(("d", Given.N2)));
     }

@@ -27,6 +27,7 @@ internal sealed class TwoNodes
     private readonly List<ExchangeEffect> _effects = [];
     private ImmutableArray<int> _shared = [3];
     private bool _isForTransfer;
+    private ExchangeDirection _direction;
     private int _maxKeys = 100;
     private long _maxBytes = long.MaxValue;
     private Exchange? _exchange;
@@ -54,6 +55,7 @@ internal sealed class TwoNodes
             case ["unreadable", .. var keys]: _unreadable.UnionWith(keys.Select(Key)); break;
             case ["shared", .. var partitions]: _shared = [.. partitions.Select(int.Parse)]; break;
             case ["for-transfer"]: _isForTransfer = true; break;
+            case ["push"]: (_isForTransfer, _direction) = (true, ExchangeDirection.Push); break;
             case ["limit", var max, "keys"]: _maxKeys = int.Parse(max); break;
             case ["limit", var max, "bytes"]: _maxBytes = long.Parse(max); break;
             default: throw new FormatException(string.Join(' ', words));
@@ -143,7 +145,7 @@ internal sealed class TwoNodes
         var trees = TreesOf(Here);
         _exchange = new Exchange(
             N2, [.. _shared.Select(trees.Root)], _isForTransfer, trees, key => _unreadable.Contains(key) ? null : Held(Here, key),
-            new PullLimits(_maxKeys, _maxBytes, (_, set) => 10 + (int)set.ValueBytes));
+            new PullLimits(_maxKeys, _maxBytes, (_, set) => 10 + (int)set.ValueBytes), direction: _direction);
     }
 
     private void Roots(Exchange exchange)

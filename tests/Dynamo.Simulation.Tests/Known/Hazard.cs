@@ -21,9 +21,6 @@ public enum Hazard
     /// <summary>In a rebuilt ring of three, one node starts on its old disk and another one starts empty.</summary>
     OldMachineDuringRefill,
 
-    /// <summary>A node ends its clean stop, and a connected client has not heard of its drain.</summary>
-    ClientMissedDrain,
-
     /// <summary>A linearizable collection is queried while no majority of its primaries can store a vote.</summary>
     TooFewVoters,
 }

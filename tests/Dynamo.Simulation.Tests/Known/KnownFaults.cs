@@ -30,10 +30,6 @@ internal static class KnownFaults
             && found.Text.StartsWith($"{Verb.Query} {Workload.Registers}/", StringComparison.Ordinal)
             && found.Text.Contains("the key is linearizable", StringComparison.Ordinal)),
 
-        // A node tells only its peers that it stops. A client learns of the drain from the node's responses.
-        new("put-at-the-end-of-a-clean-stop", StopScripts.PutFromClientThatMissedTheDrain,
-            Breaks(Hazard.ClientMissedDrain, Rule.Available)),
-
         // The members refuse only a recovery that would make their stores old, or would discard a plan.
         new("revival-by-disk-of-young-recovery", StrayScripts.StrayFromYoungRecovery,
             Breaks(Hazard.YoungRecovery, Rule.DeletedStaysDeleted)),

@@ -1,3 +1,4 @@
+using Dynamo.Client;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -41,6 +42,24 @@ internal static class StopCourses
         var puts = run.Send(keys.Select(key => new Operation(Verb.PutIfAbsent, key)));
 
         return [.. puts.Where(put => !put.IsOk).Select(put => new Violation(Rule.Available, $"{put}")), .. run.Check()];
+    }
+
+    /// <summary>The whole stop falls between two refreshes of the client's directory.</summary>
+    public static IEnumerable<Violation> PutFromIdleClient(ScriptedRun run)
+    {
+        var key = new Key(Workload.Plain, "k");
+        var node = run.Cluster.PrimariesOf(key.Stored)[0];
+        var client = run.Cluster.Client(
+            "idle", resendsPuts: false, change: options => options with { RefreshInterval = TimeSpan.FromMinutes(1) });
+        run.Await(client.GetAsync(key.ForClient));
+        run.Pass(3);
+        run.Cluster.Finish(SimCluster.RunStopSequenceAsync(node));
+        // A real node falls silent before its connections close.
+        node.Process.Pause();
+
+        var put = run.Await(client.TryPutAsync(key.ForClient, new byte[1], DynamoContext.None));
+
+        return put.IsDone ? [] : [new Violation(Rule.Available, put.Error.Message)];
     }
 
     /// <summary>Races clients that each reach only one node. All nodes must be up: no split view is excused.</summary>

@@ -1,6 +1,12 @@
 using Akka.Actor;
+using Akka.Actor.Dsl;
+using Akka.Event;
 using Dynamo.Actors.Gossip;
+using Dynamo.Actors.Membership;
+using Dynamo.Actors.Storage;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
@@ -38,7 +44,7 @@ public sealed class StoppedReplicaTests
     public void No_conditional_put_fails_after_a_stop_whose_drain_an_operator_ends(bool isEarly) => OwnThread.Run(() =>
     {
         using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
-        // The stop notice is for peers, so the puts must go through them.
+        // The puts must go through the peers, whose relays rely on the notice.
         run.Cluster.World.Network.Cut("c1", run.Nodes[0].Id.Name);
 
         Assert.Empty(StopCourses.StopAndPut(run, Workload.Plain, isOwed: _ => true, meanwhile: stop =>
@@ -46,6 +52,70 @@ public sealed class StoppedReplicaTests
             if (!isEarly) run.Cluster.Finish(stop);
             run.Nodes[0].Root.Tell(new DrainRequest(IsOn: false), ActorRefs.NoSender);
         }));
+    });
+
+    [Fact]
+    public void A_gossiper_that_restarts_during_a_stop_keeps_the_notice() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        var node = run.Nodes[0];
+        run.Cluster.Finish(SimCluster.RunStopSequenceAsync(node));
+        run.Pass(2);
+
+        Tell(node, NodePaths.Gossiper, new ChangeState(_ => throw new StoreException("on purpose") { IsOfDisk = true }));
+        run.Pass(5);
+
+        Assert.All(run.Nodes, any => Assert.True(StopNotices.IsGiven(any.FullState, node.Id), $"{any.Id} lacks the notice"));
+    });
+
+    [Fact]
+    public void A_replica_that_restarts_after_the_handoff_stores_no_write() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3, Overrides: "dynamo.anti-entropy.interval = 60s\n"));
+        var node = run.Nodes[0];
+        run.Cluster.Finish(SimCluster.RunStopSequenceAsync(node));
+
+        Tell(node, NodePaths.NameOf(NodePaths.Replica, node.Id), new StoreDone(null!, null!, default));
+        run.Pass(1);
+        run.Put(new Key(Workload.Plain, "k"));
+        run.Pass(1);
+
+        Assert.Contains("replica-n1 failed and is restarted", Assert.Single(run.Cluster.World.Crashes));
+        Assert.Equal([0, 1, 1], run.Nodes.Select(any => any.Engine!.Figures.Keys));
+    });
+
+    [Fact]
+    public void A_handoff_that_runs_out_of_time_leaves_no_mark_and_says_so() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, HandoffCourses.Options);
+        var (node, warnings) = (run.Nodes[0], new List<string>());
+        var listener = node.Process.System!.ActorOf(actor => actor.Receive<Warning>((line, _) => warnings.Add($"{line.Message}")));
+        node.Process.System!.EventStream.SetLogLevel(LogLevel.WarningLevel);
+        node.Process.System.EventStream.Subscribe(listener, typeof(Warning));
+        HandoffCourses.Store(run, node, StorageKey.Of("k"));
+        run.Nodes[1].Disk.Stall = TimeSpan.FromSeconds(20);
+
+        run.Cluster.Finish(SimCluster.RunStopSequenceAsync(node));
+
+        Assert.False(HandoffCourses.IsMarked(run, node));
+        Assert.Contains(warnings, line => line.StartsWith("the handoff did not end within 3 s", StringComparison.Ordinal));
+    });
+
+    [Fact]
+    public void The_directories_of_the_peers_name_a_node_that_has_given_notice() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        var (node, peer) = (run.Nodes[0], run.Nodes[1]);
+        var gossiper = NodePaths.GossiperAt(peer.Process.System!, peer.Address);
+        run.Cluster.Finish(SimCluster.RunStopSequenceAsync(node));
+
+        var directory = run.Await(gossiper.Ask<ClusterDirectory>(new DirectoryRequest(0), peer.RequestTimeout));
+        var again = run.Await(gossiper.Ask<DirectoryUnchanged>(new DirectoryRequest(directory.StateHash), peer.RequestTimeout));
+        var whole = run.Await(gossiper.Ask<ClusterDirectory>(DirectoryRequest.Whole, peer.RequestTimeout));
+
+        Assert.Equal(node.Id, Assert.Single(directory.Unreachable));
+        Assert.Equal(node.Id, Assert.Single(again.Unreachable));
+        Assert.Empty(whole.Unreachable);
     });
 
     [Fact]
@@ -123,4 +193,7 @@ public sealed class StoppedReplicaTests
 
         Assert.Empty(StopCourses.RaceThroughEachNode(run));
     });
+
+    private static void Tell(SimNode node, string actor, object message) =>
+        node.Process.System!.ActorSelection(node.Root.Path / actor).Tell(message, ActorRefs.NoSender);
 }

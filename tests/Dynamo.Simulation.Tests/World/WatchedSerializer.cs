@@ -72,6 +72,9 @@ public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSer
             differences with { Partitions = [] },
         (WireMutation.BackupsSkipTombstones, SnapshotState snapshot)
             when Own()?.Engine is { } engine && engine.Tombstones == engine.Figures.Keys => snapshot with { Parts = [] },
+        (WireMutation.WalksEndEarly, TreeDifferences differences) =>
+            differences with { Partitions = [.. differences.Partitions.Take(8)] },
+        (WireMutation.ClientsNotTold, DirectoryUnchanged) => new DirectoryUnchanged([]),
         (WireMutation.TreesAgree, TreeDifferences differences) => differences with { Partitions = [] },
         (WireMutation.AllReceivedAtOnce, GossipDelta delta) => delta with { Difference = delta.Difference with { Ring = Received(delta.Difference.Ring) } },
         _ => message,

@@ -358,6 +358,12 @@ public enum WireMutation
     /// <summary>The notice of a stopping node does not reach its peers.</summary>
     StopsUnannounced,
 
+    /// <summary>A stopping node's hint does not reach its clients.</summary>
+    ClientsNotTold,
+
+    /// <summary>An exchange walks only the first eight partitions that differ, and finds the others equal.</summary>
+    WalksEndEarly,
+
     /// <summary>A backup skips the stores that have nothing but tombstones.</summary>
     BackupsSkipTombstones,
 
