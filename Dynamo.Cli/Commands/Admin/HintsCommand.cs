@@ -28,6 +28,6 @@ internal static class HintsCommand
         }
         var silent = held.Nodes.Where(h => !h.Answers).Select(h => h.Node).ToArray();
         if (silent.Length > 0) Console.Out.WriteLine($"no answer from {string.Join(", ", silent)}: their hints are not counted");
-        Console.Out.WriteLine($"{held.Hints} hints in total");
+        Console.Out.WriteLine($"{held.Hints} {(held.Hints == 1 ? "hint" : "hints")} in total");
     }
 }
