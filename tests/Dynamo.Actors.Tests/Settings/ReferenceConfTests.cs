@@ -90,6 +90,7 @@ public class ReferenceConfTests
         ["http.hostname"] = "0.0.0.0",
         ["http.port"] = "8100",
         ["http.max-connections"] = "1",
+        ["http.shutdown-delay"] = "5s",
         ["http.tokens"] = "tokens",
         ["http.certificate.path"] = "node.pfx",
         ["http.certificate.key"] = "node.key",
