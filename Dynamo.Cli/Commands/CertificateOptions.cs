@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Dynamo.Cli.Security;
 using Dynamo.Cli.Shared;
 
 namespace Dynamo.Cli.Commands;
@@ -20,7 +21,7 @@ internal sealed class CertificateOptions
     private readonly Option<string> _nodePath = new("--node-path")
     {
         Description = "Where the node will have its folder, for the paths in a new security.conf.",
-        DefaultValueFactory = _ => "/etc/dynamo/tls",
+        DefaultValueFactory = _ => CredentialText.DefaultNodePath,
     };
 
     public CertificateOptions(Command command)
@@ -36,6 +37,10 @@ internal sealed class CertificateOptions
     public int Days(ParseResult parsed) =>
         parsed.GetValue(_days) is > 0 and var days ? days : throw new UsageException("--days must be at least 1");
 
-    public string NodePath(ParseResult parsed) =>
-        parsed.GetValue(_nodePath) is [_, ..] path ? path : throw new UsageException("--node-path is empty: name a folder");
+    /// <returns>Null: the option was not given.</returns>
+    public string? NodePath(ParseResult parsed)
+    {
+        if (parsed.GetResult(_nodePath) is not { Implicit: false }) return null;
+        return parsed.GetValue(_nodePath) is [_, ..] path ? path : throw new UsageException("--node-path is empty: name a folder");
+    }
 }

@@ -57,7 +57,7 @@ internal static class CredentialsCommand
             var nodePath = options.NodePath(parsed);
             using var certificate = issuer.Issue(
                 holder.WithHosts(options.Hosts(parsed)), options.Days(parsed), nodePath, parsed.GetValue(force));
-            Describe(parsed, folder, issuer, certificate, nodePath);
+            Describe(parsed, folder, issuer, certificate);
         });
     }
 
@@ -74,7 +74,7 @@ internal static class CredentialsCommand
             var nodePath = options.NodePath(parsed);
             using var certificate = issuer.Renew(
                 parsed.GetRequiredValue(name), options.Hosts(parsed), options.Days(parsed), nodePath);
-            Describe(parsed, folder, issuer, certificate, nodePath);
+            Describe(parsed, folder, issuer, certificate);
         });
     }
 
@@ -116,7 +116,7 @@ internal static class CredentialsCommand
     private static Command ListTokens() =>
         InFolder(new Command("list", "Lists the role, last valid day and name of each token."), (parsed, path) =>
         {
-            using var folder = new CredentialFolder(path);
+            using var folder = new CredentialFolder(path, isReadOnly: true);
             foreach (var token in new TokenFile(folder).All)
             {
                 var role = token.Role == AccessRole.Admin ? "admin" : "client";
@@ -163,16 +163,16 @@ internal static class CredentialsCommand
         return command;
     }
 
-    private static void Describe(
-        ParseResult parsed, CredentialFolder folder, Issuer issuer, X509Certificate2 certificate, string nodePath)
+    private static void Describe(ParseResult parsed, CredentialFolder folder, Issuer issuer, X509Certificate2 certificate)
     {
         var holder = Holder.Of(certificate);
         Print(parsed, $"Wrote {folder.FolderOf(holder)} for {issuer.CredentialOf(holder)}, with the role {holder.Role}. "
             + $"It expires on {DayOf(new DateTimeOffset(certificate.NotAfter))}.");
         if (holder.IsNode)
         {
-            var include = CredentialText.Include(nodePath);
-            Print(parsed, $"Copy that folder to the node, whose configuration needs the line: {include}");
+            Print(parsed, folder.NodePathOf(holder) is { } nodePath
+                ? $"Copy that folder to the node, whose configuration needs the line: {CredentialText.Include(nodePath)}"
+                : "Copy that folder to the node.");
             return;
         }
         var settings = CredentialText.ClientSettings(

@@ -1,13 +1,14 @@
 using System.Numerics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
 using Dynamo.Cli.Shared;
 using Dynamo.Remoting;
 
 namespace Dynamo.Cli.Security;
 
 /// <summary>A CA with its private key. It signs certificates and revocation lists.</summary>
-internal sealed class Authority(X509Certificate2 own, DateTimeOffset now)
+internal sealed partial class Authority(X509Certificate2 own, DateTimeOffset now)
 {
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(3650);
 
@@ -17,6 +18,9 @@ internal sealed class Authority(X509Certificate2 own, DateTimeOffset now)
     private static readonly Oid ClientAuthentication = new("1.3.6.1.5.5.7.3.2");
 
     public X509Certificate2 Own => own;
+
+    /// <summary>Another tool has made it: its name is not one that <see cref="Create"/> gives.</summary>
+    public bool IsAdopted => !CreatedName().IsMatch(Holder.NameOf(own));
 
     private DateTimeOffset Expiry => new(own.NotAfter);
 
@@ -77,9 +81,22 @@ internal sealed class Authority(X509Certificate2 own, DateTimeOffset now)
     public byte[] Sign(CertificateRevocationListBuilder list, BigInteger number) =>
         list.Build(own.SubjectName, Signer, number, Expiry, HashAlgorithmName.SHA256, KeyIdentifier, now - Backdating);
 
-    public bool HasIssued(X509Certificate2 certificate) =>
-        certificate.Issuer == own.Subject && certificate.Subject != own.Subject
-        && RevocationList.IsSignedBy(certificate.RawData, own);
+    public bool HasIssued(X509Certificate2 certificate)
+    {
+        if (certificate.Issuer != own.Subject || certificate.Subject == own.Subject) return false;
+        try
+        {
+            return RevocationList.IsSignedBy(certificate.RawData, own);
+        }
+        catch (CryptographicException)
+        {
+            // The algorithm is unsupported, as SHA-1 is. Go by the issuer's name, so that a revocation covers it.
+            return true;
+        }
+    }
+
+    [GeneratedRegex(@"\Adynamo-[0-9a-f]{8}\z", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex CreatedName();
 
     private static ECDsa NewKey() => ECDsa.Create(ECCurve.NamedCurves.nistP256);
 

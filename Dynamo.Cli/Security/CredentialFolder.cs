@@ -11,19 +11,20 @@ internal sealed class CredentialFolder : IDisposable
     public const string RevokedName = "revoked.pem";
     public const string TokensName = "tokens";
     public const string SettingsName = "security.conf";
+    public const string CertificateName = "certificate.pem";
     private const string IssuedName = "issued.pem";
-    private readonly FileStream _lock;
+    private readonly FileStream? _lock;
 
-    /// <exception cref="UsageException">There is no such folder, or it has lost a file.</exception>
+    /// <param name="isReadOnly">The command writes nothing, and so takes no lock.</param>
+    /// <exception cref="UsageException">There is no such folder, or a file is lost, invalid or outdated.</exception>
     /// <exception cref="FailedException">Another command has it open.</exception>
-    public CredentialFolder(string path)
+    public CredentialFolder(string path, bool isReadOnly = false)
     {
         if (!Directory.Exists(path))
             throw new UsageException($"there is no folder '{path}': run 'dynamo credentials init', or give --folder");
         Root = path;
-        // Starting such a file anew would drop the revocations or the tokens from every node's folder.
-        if (Copies().FirstOrDefault(pair => pair.Copy.Exists && !pair.Original.Exists) is ({ } original, { } copy))
-            throw new UsageException($"{original.Path} is missing: restore it, for example from {copy.Path}");
+        if (isReadOnly) return;
+        CheckOriginals();
         try
         {
             _lock = new FileStream(At(".lock").Path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
@@ -56,12 +57,20 @@ internal sealed class CredentialFolder : IDisposable
     /// <summary>Each node's folder is in here.</summary>
     public string Nodes => Path.Combine(Root, "nodes");
 
-    public void Dispose() => _lock.Dispose();
+    private string Clients => Path.Combine(Root, "clients");
 
-    public string FolderOf(Holder holder) =>
-        Path.Combine(holder.IsNode ? Nodes : Path.Combine(Root, "clients"), holder.FolderName);
+    public void Dispose() => _lock?.Dispose();
+
+    public string FolderOf(Holder holder) => Path.Combine(holder.IsNode ? Nodes : Clients, holder.FolderName);
 
     public PrivateFile FileOf(Holder holder, string name) => new(Path.Combine(FolderOf(holder), name));
+
+    /// <returns>Where the node has its folder, by its settings. Null: there are none, or they do not say.</returns>
+    public string? NodePathOf(Holder holder) => CredentialText.NodePathIn(FileOf(holder, SettingsName).ReadOrEmpty());
+
+    /// <summary>The files with each holder's latest certificate.</summary>
+    public IEnumerable<PrivateFile> HeldCertificates() =>
+        FilesIn(Nodes, CertificateName).Concat(FilesIn(Clients, CertificateName)).Where(file => file.Exists);
 
     /// <summary>The certificates of all PEM files, oldest first. Those that other tools have signed count as older.</summary>
     public IEnumerable<X509Certificate2> ReadCertificates()
@@ -83,10 +92,42 @@ internal sealed class CredentialFolder : IDisposable
         }
     }
 
+    /// <summary>Writes the original last, so that a command that failed on a node's folder can be repeated.</summary>
+    public void WriteTokens(string text)
+    {
+        foreach (var copy in FilesIn(Nodes, TokensName)) copy.Write(text);
+        Tokens.Write(text);
+    }
+
+    private static IEnumerable<PrivateFile> FilesIn(string holders, string name) =>
+        from holder in Directory.Exists(holders) ? Directory.GetDirectories(holders) : []
+        select new PrivateFile(Path.Combine(holder, name));
+
+    // The originals will replace the nodes' files, so none may be lost or invalid, or undo a revocation.
+    private void CheckOriginals()
+    {
+        if (Copies().FirstOrDefault(pair => pair.Copy.Exists && !pair.Original.Exists) is ({ } original, { } copy))
+            throw new UsageException($"{original.Path} is missing: restore it, for example from {copy.Path}");
+        if (Authority.Exists && !Tokens.Exists)
+        {
+            throw new UsageException($"{Tokens.Path} is missing: copy it from a node, as well as any {RevokedName}, "
+                + "or create it empty if the cluster has no tokens");
+        }
+        _ = new TokenFile(this);
+        if (!Revoked.Exists) return;
+        var authority = Pem.CertificatesIn(Authority.ReadOrEmpty()).FirstOrDefault();
+        var revocations = new Revocations(authority, Revoked.Read());
+        foreach (var file in FilesIn(Nodes, RevokedName).Where(file => file.Exists))
+        {
+            if (!revocations.Covers(new Revocations(authority, file.Read())))
+                throw new UsageException($"{Revoked.Path} lacks a revocation of {file.Path}: append that file to it");
+        }
+    }
+
     private IEnumerable<(PrivateFile Original, PrivateFile Copy)> Copies() =>
-        from node in Directory.Exists(Nodes) ? Directory.GetDirectories(Nodes) : []
         from name in (string[])[RevokedName, TokensName]
-        select (At(name), new PrivateFile(Path.Combine(node, name)));
+        from copy in FilesIn(Nodes, name)
+        select (At(name), copy);
 
     private PrivateFile At(string name) => new(Path.Combine(Root, name));
 }

@@ -1,4 +1,5 @@
 using System.Text.Encodings.Web;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Dynamo.Cli.Shared;
 using Dynamo.Remoting;
@@ -8,6 +9,8 @@ namespace Dynamo.Cli.Security;
 /// <summary>The settings by which nodes and clients use their files.</summary>
 internal static partial class CredentialText
 {
+    public const string DefaultNodePath = "/etc/dynamo/tls";
+
     public static string Pkcs12NameOf(Holder holder) => holder.IsNode ? "node.p12" : "client.p12";
 
     /// <exception cref="UsageException">The file is not one line of text.</exception>
@@ -49,6 +52,15 @@ internal static partial class CredentialText
         string At(string name) => Quote($"{nodePath.TrimEnd('/', '\\')}/{name}");
     }
 
+    /// <returns>The path that <see cref="NodeSettings"/> was given. Null: the text does not tell.</returns>
+    public static string? NodePathIn(FileContent settings)
+    {
+        var match = NodeCertificatePath().Match(settings.ToText());
+        if (!match.Success) return null;
+        using var path = JsonDocument.Parse($"\"{match.Groups["folder"].Value}\"");
+        return path.RootElement.GetString();
+    }
+
     public static string Include(string nodePath) =>
         $"include {Quote($"{nodePath.TrimEnd('/', '\\')}/{CredentialFolder.SettingsName}")}";
 
@@ -70,6 +82,11 @@ internal static partial class CredentialText
 
     // A string in JSON is also one in HOCON, where it has no substitutions.
     private static string Quote(string text) => $"\"{JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(text)}\"";
+
+    [GeneratedRegex(
+        """(?m)^ *certificate\.path = "(?<folder>(?:[^"\\\x00-\x1f]|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})*)/node\.p12["]""",
+        RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex NodeCertificatePath();
 
     // PowerShell also ends a string at a typographic quote.
     [GeneratedRegex("['\u2018-\u201b]", RegexOptions.None, matchTimeoutMilliseconds: 1000)]

@@ -67,10 +67,13 @@ internal sealed partial record Holder(string Name, string Role, X500Distinguishe
         var names = new SubjectAlternativeNameBuilder();
         foreach (var host in hosts)
         {
+            // The parser would read 10.0.0.010 as 10.0.0.8, and 10.1 as 10.0.0.1.
+            if (IPAddress.TryParse(host, out var address) && !host.Contains(':') && address.ToString() != host)
+                throw new UsageException($"--host '{host}' is ambiguous: give four decimal numbers without leading zeros");
             var isWildcard = host.StartsWith("*.", StringComparison.Ordinal);
             var kind = Uri.CheckHostName(isWildcard ? host[2..] : host);
             if (kind == UriHostNameType.Dns) names.AddDnsName(host.TrimEnd('.'));
-            else if (kind != UriHostNameType.Unknown && IPAddress.TryParse(host, out var address)) names.AddIpAddress(address);
+            else if (kind != UriHostNameType.Unknown && address is not null) names.AddIpAddress(address);
             else throw new UsageException($"--host '{host}' is not a host name or IP address without a port");
         }
         return this with { Hosts = names.Build() };

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Dynamo.Cli.Shared;
 using Dynamo.Core.Access;
+using Dynamo.Remoting;
 
 namespace Dynamo.Cli.Security;
 
@@ -15,7 +16,7 @@ internal sealed class Issuer
     private readonly ILookup<string, X509Certificate2> _issued;
 
     /// <summary>Reads all files first, so that a malformed one stops a command before it writes.</summary>
-    /// <exception cref="UsageException">The folder has no usable CA.</exception>
+    /// <exception cref="UsageException">The folder has no usable CA, or has lost a file.</exception>
     /// <exception cref="CryptographicException">A file is malformed.</exception>
     public Issuer(CredentialFolder folder, DateTimeOffset now)
     {
@@ -25,8 +26,10 @@ internal sealed class Issuer
         _now = now;
         _authority = Authority.Read(folder.Authority.Read(), folder.AuthorityKey.Read(), now);
         var lists = folder.Revoked.Exists ? folder.Revoked.Read() : null;
-        _revocations = new Revocations(_authority, lists, folder.OpenSslIndex.ReadOrEmpty(), now);
+        _revocations = new Revocations(_authority.Own, lists);
+        _revocations.AddIndex(folder.OpenSslIndex.ReadOrEmpty(), now);
         _issued = folder.ReadCertificates().Where(_authority.HasIssued).ToLookup(Holder.NameOf, StringComparer.Ordinal);
+        CheckRecords();
     }
 
     /// <summary>The CA's common name.</summary>
@@ -36,9 +39,17 @@ internal sealed class Issuer
     /// <param name="secret">Null: a random one.</param>
     public static Issuer Create(CredentialFolder folder, string? secret, DateTimeOffset now)
     {
-        if (Array.Find([folder.Authority, folder.AuthorityKey, folder.Secret], file => file.Exists) is { } existing)
-            throw new UsageException($"{existing.Path} exists: issue certificates with that CA, or name another --folder");
+        if (folder.Authority.Exists && folder.AuthorityKey.Exists)
+            throw new UsageException($"{folder.Authority.Path} exists: issue certificates with that CA, or name another --folder");
+        var remains = Array.FindAll([folder.Authority, folder.AuthorityKey, folder.Secret], file => file.Exists);
+        if (remains.Length > 0)
+        {
+            throw new UsageException($"{folder.Root} has only a part of a CA: restore the rest, or, if 'init' was "
+                + $"interrupted, delete {string.Join(" and ", remains.Select(file => file.Path))} and repeat it");
+        }
         var (certificate, key) = Authority.Create(now);
+        if (!folder.Tokens.Exists) folder.Tokens.Write(TokenFile.Header);
+        if (!folder.Issued.Exists) folder.Issued.Write("");
         // No line end follows, because Kubernetes would take it for a part of the secret.
         folder.Secret.Write(secret ?? RandomNumberGenerator.GetHexString(64, lowercase: true));
         folder.AuthorityKey.Write(key);
@@ -48,9 +59,9 @@ internal sealed class Issuer
         return issuer;
     }
 
-    /// <param name="nodePath">Where the node will have its folder.</param>
+    /// <param name="nodePath">Where the node will have its folder. Null: where it has it now, or the default.</param>
     /// <param name="overwrites">The name may be in use, and all files of its folder are replaced.</param>
-    public X509Certificate2 Issue(Holder holder, int days, string nodePath, bool overwrites)
+    public X509Certificate2 Issue(Holder holder, int days, string? nodePath, bool overwrites)
     {
         var similar = _issued.FirstOrDefault(name => name.Key.Equals(holder.Name, StringComparison.OrdinalIgnoreCase));
         if (similar is not null && !_issued.Contains(holder.Name))
@@ -64,7 +75,7 @@ internal sealed class Issuer
 
     /// <summary>Signs a new key under the name's latest subject. The earlier certificates stay valid.</summary>
     /// <param name="hosts">Empty: those of the latest certificate.</param>
-    public X509Certificate2 Renew(string name, IReadOnlyList<string> hosts, int days, string nodePath)
+    public X509Certificate2 Renew(string name, IReadOnlyList<string> hosts, int days, string? nodePath)
     {
         var latest = CertificatesOf(name)[^1];
         if (_revocations.Contains(latest))
@@ -72,6 +83,9 @@ internal sealed class Issuer
         var holder = Holder.Of(latest);
         if (holder.Role.Length == 0)
             throw new UsageException($"{name} has no role. For HTTPS, renew each node's own certificate with --host");
+        var settings = _folder.FileOf(holder, CredentialFolder.SettingsName);
+        if (nodePath is not null && settings.Exists && nodePath.TrimEnd('/', '\\') != _folder.NodePathOf(holder))
+            throw new UsageException($"a renewal keeps {settings.Path}: to change its paths, delete it first");
         return Write(holder.WithHosts(hosts), days, nodePath, overwrites: false);
     }
 
@@ -89,15 +103,31 @@ internal sealed class Issuer
     private X509Certificate2[] CertificatesOf(string name) => _issued.Contains(name) ? [.. _issued[name]]
         : throw new UsageException($"no PEM file in {_folder.Root} has a certificate of this CA for the name '{name}'");
 
-    private X509Certificate2 Write(Holder holder, int days, string nodePath, bool overwrites)
+    // A certificate without a record would escape its revocation, and a lost secret would vanish from the settings.
+    private void CheckRecords()
     {
+        var recorded = _issued.SelectMany(all => all).Select(issued => issued.Thumbprint).ToHashSet(StringComparer.Ordinal);
+        foreach (var file in _folder.HeldCertificates())
+        {
+            if (Pem.CertificatesIn(file.Read()).Where(_authority.HasIssued).All(held => recorded.Contains(held.Thumbprint)))
+                continue;
+            throw new UsageException($"{_folder.Issued.Path} is missing or outdated: restore it, and append "
+                + $"{file.Path} if it still lacks that certificate");
+        }
+        if (!_authority.IsAdopted && Array.Find([_folder.Issued, _folder.Secret], file => !file.Exists) is { } lost)
+            throw new UsageException($"{lost.Path} is missing: restore it from the folder's backup");
+    }
+
+    private X509Certificate2 Write(Holder holder, int days, string? nodePath, bool overwrites)
+    {
+        nodePath ??= _folder.NodePathOf(holder) ?? CredentialText.DefaultNodePath;
         var secret = _folder.Secret.Exists ? CredentialText.SecretIn(_folder.Secret.Read()) : null;
         var certificate = _authority.Sign(holder, days);
         var pem = certificate.ExportCertificatePem() + "\n";
         // Record it first: a certificate without a record could not be revoked.
         _folder.Issued.Write($"{_folder.Issued.ReadOrEmpty().ToText()}\n{pem}");
         _folder.FileOf(holder, CredentialText.Pkcs12NameOf(holder)).Write(certificate.Export(X509ContentType.Pkcs12, ""));
-        _folder.FileOf(holder, "certificate.pem").Write(pem);
+        _folder.FileOf(holder, CredentialFolder.CertificateName).Write(pem);
         WriteOnce(CredentialFolder.AuthorityName, _folder.Authority.Read().ToText());
         if (holder.IsNode) WriteOnce(CredentialFolder.SettingsName, CredentialText.NodeSettings(nodePath, secret));
         SaveSharedFiles();
@@ -113,8 +143,7 @@ internal sealed class Issuer
 
     private void SaveSharedFiles()
     {
-        if (_revocations.IsChanged) _folder.Revoked.Write(_revocations.ToPem());
-        if (!_folder.Tokens.Exists) _folder.Tokens.Write(TokenFile.Header);
+        if (_revocations.IsChanged) _folder.Revoked.Write(_revocations.ToPem(_authority));
         _folder.UpdateNodes();
     }
 }

@@ -10,19 +10,18 @@ namespace Dynamo.Cli.Security;
 /// <summary>A CA's revocations, and the lists of other CAs that share their file.</summary>
 internal sealed class Revocations
 {
-    private readonly Authority _authority;
+    private readonly X509Certificate2? _authority;
     private readonly Dictionary<BigInteger, DateTimeOffset> _revokedAt = [];
     private readonly List<byte[]> _foreign = [];
     private BigInteger _number;
 
+    /// <param name="authority">The CA's certificate. Null: all lists are those of other CAs.</param>
     /// <param name="lists">A PEM file of revocation lists. Null: there is none yet.</param>
-    /// <param name="index">The database of <c>openssl ca</c>, or an empty file. It may be ahead of the lists.</param>
-    /// <exception cref="CryptographicException">A file is malformed.</exception>
-    public Revocations(Authority authority, FileContent? lists, FileContent index, DateTimeOffset now)
+    /// <exception cref="CryptographicException">The file is malformed.</exception>
+    public Revocations(X509Certificate2? authority, FileContent? lists)
     {
         _authority = authority;
         if (lists is not null) AddLists(lists);
-        AddIndex(index, now);
     }
 
     /// <summary>The file lacks a revocation, or has no list of this CA.</summary>
@@ -30,15 +29,18 @@ internal sealed class Revocations
 
     public bool Contains(X509Certificate2 certificate) => _revokedAt.ContainsKey(SerialOf(certificate));
 
+    /// <summary>Has all of the other's revocations by this CA. The lists of other CAs may differ.</summary>
+    public bool Covers(Revocations other) => other._revokedAt.Keys.All(_revokedAt.ContainsKey);
+
     public void Add(X509Certificate2 certificate, DateTimeOffset now) =>
         IsChanged |= _revokedAt.TryAdd(SerialOf(certificate), now);
 
     /// <summary>The file's new text: one newly signed list of this CA, and the others unchanged.</summary>
-    public string ToPem()
+    public string ToPem(Authority signer)
     {
         var own = new CertificateRevocationListBuilder();
         foreach (var (serial, time) in _revokedAt) own.AddEntry(serial.ToByteArray(isBigEndian: true), time);
-        var lists = _foreign.Prepend(_authority.Sign(own, _number + 1));
+        var lists = _foreign.Prepend(signer.Sign(own, _number + 1));
         return string.Concat(lists.Select(list => PemEncoding.WriteString(RevocationList.Label, list) + "\n"));
     }
 
@@ -54,13 +56,13 @@ internal sealed class Revocations
             foreach (var list in lists)
             {
                 // Only the signature tells, because the CA of another site may have the same subject.
-                if (RevocationList.IsSignedBy(list, _authority.Own)) AddList(list);
+                if (_authority is not null && RevocationList.IsSignedBy(list, _authority)) AddList(list);
                 else _foreign.Add(list);
             }
         }
-        catch (AsnContentException e)
+        catch (Exception e) when (e is AsnContentException or CryptographicException)
         {
-            throw new CryptographicException($"{file.Path} has a malformed revocation list", e);
+            throw new CryptographicException($"{file.Path} has an unusable revocation list: {e.Message}", e);
         }
         IsChanged = _foreign.Count == lists.Count;
     }
@@ -85,9 +87,11 @@ internal sealed class Revocations
         }
     }
 
-    // The line of a revoked certificate: R, its expiry, the time of its revocation, and its serial number in hex.
-    private void AddIndex(FileContent index, DateTimeOffset now)
+    /// <param name="index">The database of <c>openssl ca</c>, or an empty file. It may be ahead of the lists.</param>
+    /// <exception cref="CryptographicException">The file is malformed.</exception>
+    public void AddIndex(FileContent index, DateTimeOffset now)
     {
+        // The line of a revoked certificate: R, its expiry, the time of its revocation, and its serial number in hex.
         foreach (var line in index.ToText().AsSpan().EnumerateLines())
         {
             var fields = line.ToString().Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);

@@ -59,7 +59,7 @@ internal sealed class TokenFile
 
     private void Save()
     {
-        _folder.Tokens.Write(string.Concat(_lines.Select(line => $"{line}\n")));
+        _folder.WriteTokens(string.Concat(_lines.Select(line => $"{line}\n")));
         _folder.UpdateNodes();
     }
 }

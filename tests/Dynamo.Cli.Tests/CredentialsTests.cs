@@ -63,6 +63,8 @@ public sealed class CredentialsTests : IDisposable
         var settings = DynamoSettings.From(ConfigOf(west.At("nodes", "n1")));
         Assert.Equal(text, Encoding.UTF8.GetString([.. settings.Cluster.Secret]));
         Assert.Equal($"{text}/tokens", settings.Http.Tokens);
+        RunIn(west.Path, "issue", "node@west", "n1", "--host", "a", "--force");
+        Assert.Equal($"{text}/tokens", DynamoSettings.From(ConfigOf(west.At("nodes", "n1"))).Http.Tokens);
         Assert.NotEqual(CommonName(At("authority.pem")), CommonName(west.At("authority.pem")));
     }
 
@@ -119,6 +121,8 @@ public sealed class CredentialsTests : IDisposable
         var foreign = ListOf(namesake, serial: 9);
         File.WriteAllText(At("revoked.pem"), foreign + ListOf(own, serial: 1));
         var tokens = $"admin never old {new string('0', 64)}\n";
+        Assert.Contains("tokens is missing: copy it from a node", Refused("renew", "shop"), StringComparison.Ordinal);
+        Assert.Contains("tokens is missing", Refused("token", "add", "admin", "ops"), StringComparison.Ordinal);
         File.WriteAllText(At("tokens"), tokens);
 
         Run("issue", "node", "n1", "--host", "a", "--node-path", At("nodes", "n1"));
@@ -160,6 +164,8 @@ public sealed class CredentialsTests : IDisposable
     [InlineData("issue client 'a\nb'", "no control characters")]
     [InlineData("issue node n1", "the node n1 needs --host")]
     [InlineData("issue node n1 --host a:8100", "--host 'a:8100' is not a host name")]
+    [InlineData("issue node n1 --host 10.0.0.010", "'10.0.0.010' is ambiguous")]
+    [InlineData("issue node n1 --host 10.1", "'10.1' is ambiguous")]
     [InlineData("issue client app --host a", "--host is only for nodes")]
     [InlineData("issue client app --days 0", "--days must be at least 1")]
     [InlineData("renew nobody", "for the name 'nobody'")]
@@ -180,6 +186,9 @@ public sealed class CredentialsTests : IDisposable
     [Theory]
     [InlineData("revoked.pem", "-----BEGIN X509 CRL-----\nMII", "revoke shop")]
     [InlineData("revoked.pem", "", "revoke shop")]
+    [InlineData("revoked.pem", "", "token add client a")]
+    [InlineData("tokens", "admin oops", "renew shop")]
+    [InlineData("issued.pem", "", "issue client shop --force")]
     [InlineData("index.txt", "R 1 2", "revoke shop")]
     [InlineData("issued.pem", "-----BEGIN CERTIFICATE-----\nMII", "revoke shop")]
     [InlineData("authority.key", "", "renew shop")]
@@ -194,11 +203,112 @@ public sealed class CredentialsTests : IDisposable
     [Theory]
     [InlineData("revoked.pem")]
     [InlineData("tokens")]
-    public void A_lost_original_does_not_empty_the_nodes_copies(string file)
+    [InlineData("cluster-secret")]
+    [InlineData("issued.pem")]
+    public void A_lost_file_is_not_started_anew(string file)
     {
         Run("issue", "node", "n1", "--host", "a");
         File.Delete(At(file));
         Assert.StartsWith($"{At(file)} is missing", Refused("renew", "n1"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_lost_record_is_noticed_after_the_holder_s_folder_was_given_away()
+    {
+        Run("issue", "client", "shop");
+        Directory.Delete(At("clients"), recursive: true);
+        File.Delete(At("issued.pem"));
+        Assert.Contains("issued.pem is missing", Refused("issue", "client", "shop"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_older_list_undoes_no_revocation_but_another_CA_s_list_can_be_taken_out()
+    {
+        Run("issue", "node", "n1", "--host", "a");
+        Run("issue", "client", "shop");
+        var older = Read("revoked.pem");
+        Run("revoke", "shop");
+        File.WriteAllText(At("revoked.pem"), older);
+        Assert.Contains("lacks a revocation", Refused("token", "add", "client", "t"), StringComparison.Ordinal);
+
+        var mended = older + Read("nodes", "n1", "revoked.pem");
+        using var other = RsaAuthority();
+        foreach (var lists in (string[])[mended + ListOf(other, serial: 1), mended])
+        {
+            File.WriteAllText(At("revoked.pem"), lists);
+            Run("token", "add", "client", "t", "--force");
+            Assert.Equal(lists, Read("nodes", "n1", "revoked.pem"));
+        }
+    }
+
+    [Theory]
+    [InlineData("token remove ops", "tokens")]
+    [InlineData("token add client shop", "tokens")]
+    [InlineData("revoke n1", "revoked.pem")]
+    public void A_command_that_failed_on_a_node_s_folder_can_be_repeated(string line, string file)
+    {
+        Run("issue", "node", "n1", "--host", "a");
+        Run("token", "add", "admin", "ops");
+        var before = Read(file);
+        var obstacle = Directory.CreateDirectory(At("nodes", "n1", $"{file}.partial"));
+        Assert.Throws<UnauthorizedAccessException>(() => Run(line.Split(' ')));
+        obstacle.Delete();
+        Run(line.Split(' '));
+        Assert.NotEqual(before, Read(file));
+        Assert.Equal(Read(file), Read("nodes", "n1", file));
+    }
+
+    [Theory]
+    [InlineData("authority.key")]
+    [InlineData("authority.pem")]
+    public void An_interrupted_init_names_the_files_to_delete(string file)
+    {
+        using var site = new TempFolder();
+        var obstacle = Directory.CreateDirectory(site.At($"{file}.partial"));
+        Assert.Throws<UnauthorizedAccessException>(() => RunIn(site.Path, "init"));
+        obstacle.Delete();
+        var advice = Assert.Throws<UsageException>(() => RunIn(site.Path, "init")).Message;
+        foreach (var path in Directory.GetFiles(site.Path).Where(path => advice.Contains(path, StringComparison.Ordinal)))
+            File.Delete(path);
+        RunIn(site.Path, "init");
+        Assert.StartsWith("Wrote", RunIn(site.Path, "issue", "client", "shop"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_node_keeps_its_path_until_its_settings_are_written_with_another()
+    {
+        Run("issue", "node", "n1", "--host", "a", "--node-path", "/srv/tls");
+        string[] lines = ["renew n1", "renew n1 --node-path /srv/tls/", "issue node n1 --host a --force"];
+        foreach (var line in lines)
+            Assert.Contains("include \"/srv/tls/security.conf\"", Run(line.Split(' ')), StringComparison.Ordinal);
+        Assert.Contains("delete it first", Refused("renew", "n1", "--node-path", "/new"), StringComparison.Ordinal);
+        File.Delete(At("nodes", "n1", "security.conf"));
+        Run("renew", "n1", "--node-path", "/new");
+        Assert.Equal("/new/tokens", DynamoSettings.From(ConfigOf(At("nodes", "n1"))).Http.Tokens);
+    }
+
+    [Fact]
+    public void A_certificate_with_an_unsupported_signature_is_revoked_with_its_name()
+    {
+        using var site = new TempFolder();
+        using var own = RsaAuthority();
+        var request = new CertificateRequest(
+            new X500DistinguishedName("OU=client, CN=shop"), own.PublicKey, HashAlgorithmName.SHA256, RSASignaturePadding.Pss);
+        using var shop = request.Create(own, new(own.NotBefore), new(own.NotAfter), [1]);
+        File.WriteAllText(site.At("authority.pem"), own.ExportCertificatePem());
+        File.WriteAllText(site.At("authority.key"), own.GetRSAPrivateKey()!.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(site.At("shop.pem"), shop.ExportCertificatePem());
+        File.WriteAllText(site.At("tokens"), "");
+        Assert.StartsWith("Revoked 1 certificate", RunIn(site.Path, "revoke", "shop"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Listing_tokens_writes_nothing()
+    {
+        Run("token", "add", "admin", "ops");
+        File.Delete(At(".lock"));
+        Assert.Equal("admin   never       ops\n", Run("token", "list"));
+        Assert.False(File.Exists(At(".lock")));
     }
 
     [Fact]
