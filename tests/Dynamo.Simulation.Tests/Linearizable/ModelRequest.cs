@@ -34,6 +34,8 @@ internal sealed class ModelRequest(
     /// <summary>The own store lags, from the next event on.</summary>
     public bool HasFasterPeer { get; set; }
 
+    public bool IsOverdue { get; private set; }
+
     public bool IsPaused => !IsOver && _round.IsPaused;
 
     /// <summary>The state that the request has read or written.</summary>
@@ -84,7 +86,19 @@ internal sealed class ModelRequest(
 
     public void ChaseLateVotes() => PassTime(_now + ReplicaTimeout);
 
-    public void GiveUp() => PassTime(Deadline);
+    public void GiveUp()
+    {
+        PassDeadline();
+        PassTime(Deadline);
+    }
+
+    /// <summary>No timer tells the request, as in a process that is paused.</summary>
+    public void PassDeadline()
+    {
+        IsOverdue = true;
+        at.Overdue.UnionWith(InFlight);
+        if (Without != RoundRule.LateVotesAreVoid) _now = Deadline;
+    }
 
     private void Vote(RoundEffect.Ask ask, Vote vote) =>
         Run((moment, effects) => _round.Voted(ask.Serial, ask.Node, vote, moment, effects));

@@ -33,6 +33,9 @@ internal sealed class ModelNode(int number)
     /// <summary>The own steps that its store has applied, and still syncs.</summary>
     public List<RoundEffect.Ask> Unsynced { get; } = [];
 
+    /// <summary>The steps of its requests whose deadlines have passed. They hold up no comparison.</summary>
+    public HashSet<RoundEffect.Ask> Overdue { get; } = new(ReferenceEqualityComparer.Instance);
+
     public TurnQueue<ModelRequest> Waiting { get; set; } = new();
 
     public void Merge(VersionSet set) => Record = Record.Merge(set);
@@ -131,7 +134,7 @@ internal sealed class ModelStores(ModelRing ring, RoundRule without)
         node.Refilled.Clear();
     }
 
-    private bool IsSynced(ModelNode source) => source.Unsynced.Count == 0 || without == RoundRule.FillsAwaitTheQueue;
+    private bool IsSynced(ModelNode source) => source.Unsynced.TrueForAll(source.Overdue.Contains) || without == RoundRule.FillsAwaitTheQueue;
 
     private bool CanCompare(ModelNode node, ModelNode source) => IsSynced(source)
         && ring.HoldersAt(source.Stage).Contains(source.Number)

@@ -20,6 +20,7 @@ public sealed class RoundModelTests
         ["resume"] = 5,
         ["time-out"] = 0.05,
         ["give-up"] = 0.005,
+        ["deadline"] = 1,
         ["repair"] = 0.03,
         ["stray"] = 0.05,
         ["lose-disk"] = 0.1,
@@ -106,6 +107,7 @@ public sealed class RoundModelTests
             var asks = request.InFlight.FindAll(ask => ask.Serial == serial);
             var own = asks.Find(ask => ask.Request.IsOwn);
             if (letter == 'x') request.GiveUp();
+            else if (letter == 'd') request.PassDeadline();
             else if (letter == 'l') request.ChaseLateVotes();
             else if (letter == 'a' && own is not null) request.Apply(own);
             else if (letter == 'f' && own is not null) request.FailCommit(own);
@@ -188,6 +190,8 @@ public sealed class RoundModelTests
                 if (!request.IsOver && ask.Serial == request.Serial)
                     yield return ($"time-out@{step}", () => request.TimeOut(ask));
             }
+            if (!request.IsOverdue && request.InFlight.Exists(request.At.Unsynced.Contains))
+                yield return ($"deadline@{i}", request.PassDeadline);
             if (request.IsPaused) yield return ($"resume@{i}", request.Resume);
             if (request.IsOver || !request.HasBegun) continue;
             yield return ($"late@{i}", request.ChaseLateVotes);

@@ -23,6 +23,7 @@ public enum RoundRule
     GapsAbstain,
     OwnVoteIsNeeded,
     FillsAwaitTheQueue,
+    LateVotesAreVoid,
     RoundKeepsItsTables,
     JointQuorum,
     LaterRingAbstains,
