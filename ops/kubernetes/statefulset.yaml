@@ -41,7 +41,7 @@ spec:
   template:
     metadata: { labels: { app: dynamo } }
     spec:
-      # Five minutes for the preStop hook, and one for the drain.
+      # Five minutes for the preStop hook, and one for the delay and the drain.
       terminationGracePeriodSeconds: 360
       securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, seccompProfile: { type: RuntimeDefault } }
       automountServiceAccountToken: false
@@ -88,6 +88,8 @@ spec:
               dynamo.storage.data-dir = /data
               # The probes need no token. With HTTPS, each needs scheme: HTTPS.
               dynamo.http { hostname = 0.0.0.0, port = 8100, tokens = \${?DYNAMO_HTTP_TOKENS} }
+              # Services and ingresses need a moment to leave a pod that stops.
+              dynamo.http.shutdown-delay = 5s
               akka.remote.dot-netty.tcp {
                 hostname = 0.0.0.0
                 public-hostname = "$POD.dynamo$DOMAIN"
