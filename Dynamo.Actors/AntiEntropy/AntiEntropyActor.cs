@@ -103,7 +103,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             case PushRecords push: OnPush(push); break;
             case TreeRoots or TreeNodes or LeafKeys: OnTreeRequest(new(message, Partitions: null)); break;
             case SplitTreeRequest split: OnTreeRequest(new(split.Request, split.Partitions)); break;
-            case TreeRequest request: Sender.Tell(Answer(request.Request, request.Partitions)); break;
+            case HeldRequest held: Release(held); break;
             case LinkTree(var peer, var (partition, level, indexes)):
                 Sender.Tell(new TreeHashes(TreeAnswers.Hashes(partition, level, indexes, _trees.SentTo(peer))));
                 break;
@@ -141,21 +141,31 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         while (_askers.TryDequeue(out var asker)) asker.By.Tell(new Reconciled(asker.Question, Comparison.Failed, reason));
     }
 
-    // A peer may have voted on a step that this store still syncs, and lost its disk since. Its refill must find that
-    // ballot here, so a comparison begins after that commit has succeeded or failed.
+    // A peer may have acknowledged a write or step that this store still syncs, and lost its disk since. Its refill must
+    // find that here, so a comparison begins once that commit has ended, or once no acknowledgement counts any more.
     private void OnTreeRequest(TreeRequest request)
     {
-        if (request.Request is TreeRoots && _engine.AnnouncedSteps is { IsCompleted: false } commit)
+        if (request.Request is TreeRoots && _engine.AnnouncedSteps is { IsCompleted: false } commit
+            && _engine.AnnouncedUntil - Now is { Ticks: > 0 } limit)
         {
-            var (self, asker) = (Self, Sender);
+            var (self, held) = (Self, new HeldRequest(request, Sender));
+            Timers.StartSingleTimer(held, held, limit);
             commit.ContinueWith(
-                _ => self.Tell(request, asker),
+                _ => self.Tell(held, ActorRefs.NoSender),
                 CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
             return;
         }
         // That commit may have ended since the turn began.
         _trees.TakeCommits();
         Sender.Tell(Answer(request.Request, request.Partitions));
+    }
+
+    private void Release(HeldRequest held)
+    {
+        if (held.IsAnswered) return;
+        held.IsAnswered = true;
+        Timers.Cancel(held);
+        held.Asker.Tell(Answer(held.Request.Request, held.Request.Partitions));
     }
 
     private IWireMessage Answer(object request, int? partitions) => request switch
@@ -383,6 +393,16 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     /// <summary>A peer's question about the trees.</summary>
     /// <param name="Partitions">The peer's <see cref="SplitCount"/>.</param>
     private sealed record TreeRequest(object Request, int? Partitions);
+
+    /// <summary>Arrives when the commit ends, and at the limit.</summary>
+    private sealed class HeldRequest(TreeRequest request, IActorRef asker)
+    {
+        public TreeRequest Request => request;
+
+        public IActorRef Asker => asker;
+
+        public bool IsAnswered { get; set; }
+    }
 
     /// <summary>The exchange has rested after a move, and goes on.</summary>
     private sealed record Rested(Answered After);

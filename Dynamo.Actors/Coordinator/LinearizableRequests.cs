@@ -20,6 +20,7 @@ internal sealed class LinearizableRequests(RequestContext context)
     private readonly Queue<StorageKey> _freed = [];
     private readonly HashSet<RoundRunner> _running = [];
     private readonly List<RoundRunner> _paused = [];
+    private readonly List<LentTurn> _lent = [];
     private readonly Dictionary<(int Partition, int N), Electorate> _electorates = [];
     private ClusterState? _electoratesOf;
 
@@ -85,6 +86,7 @@ internal sealed class LinearizableRequests(RequestContext context)
     {
         context.Replicas.Steps.NoteLateBatches(context.Now);
         foreach (var runner in _running.Where(runner => context.Now >= runner.DueAt).ToArray()) runner.TimePassed();
+        foreach (var turn in _lent.FindAll(turn => turn.IsOver(context.Now, context.View))) GiveUp(turn);
         foreach (var queue in _turns.Values) RefuseLate(queue);
     }
 
@@ -209,24 +211,32 @@ internal sealed class LinearizableRequests(RequestContext context)
         }
     }
 
-    // The request keeps the key's turn, so that this node starts no rival round while a peer coordinates. The faster
-    // stores may be full or refilling. The request then comes back, and waits for the own store.
+    // The request keeps the key's turn for a while, so that this node starts no rival round while a peer coordinates.
+    // The faster stores may be full or refilling. The request then comes back, and waits for the own store.
     private void Detour(ClientCall call, RegisterOperation operation, IReadOnlyList<NodeId> faster)
     {
         var (key, began) = (call.Request.Key, context.Now);
+        var turn = new LentTurn(key, faster[0], began + context.Settings.Request.Timeout);
+        _lent.Add(turn);
         context.Stores.Probe(key);
         ForgetWrite(call);
         context.Admission.BeginDelegation(call);
         context.Asks.Await(call, Relay.StartAsync(context, call, faster), (reply, failure) =>
         {
             context.Admission.EndDelegation(call);
-            _freed.Enqueue(key);
+            GiveUp(turn);
             // This node sends no steps meanwhile, so nothing else would show that the peers are as slow as it is.
             foreach (var peer in faster) context.Stores.NoteRound(peer, context.Now - began);
             if (reply is null) context.Replies.AddFailure(call, failure!);
             else if (reply.Refusal() is null or RefusalKind.Overloaded) context.Replies.Add(call, reply);
             else AwaitTurn(call, operation, mayDetour: false);
         });
+    }
+
+    // Only once: afterwards the turn is another request's, and a node must never run two rounds of a key.
+    private void GiveUp(LentTurn turn)
+    {
+        if (_lent.Remove(turn)) _freed.Enqueue(turn.Key);
     }
 
     private void PassOn(ClientCall call, bool hadTurn)
@@ -276,5 +286,13 @@ internal sealed class LinearizableRequests(RequestContext context)
         if (!_electorates.TryGetValue(place, out var electorate))
             _electorates[place] = electorate = new Electorate(state, key, place.N);
         return electorate;
+    }
+
+    /// <summary>The turn of a request that was passed on. It has no open proposal here.</summary>
+    private sealed class LentTurn(StorageKey key, NodeId peer, TimeSpan until)
+    {
+        public StorageKey Key => key;
+
+        public bool IsOver(TimeSpan now, ClusterView view) => now >= until || !view.IsHealthy(peer);
     }
 }

@@ -165,7 +165,11 @@ internal sealed class QuorumPut : QuorumRequest
         { Observed = _observed, KeepsExpiry = asked.KeepsExpiry, MaxMergedBytes = Context.MaxSiblingBytes };
         var key = new RecordKey(Key, Coordination.Participants[0].FallbackFor);
         _withdrawal = _steering is not null && again is null ? new Withdrawal() : null;
-        var mint = new Mint(key, _write, _conflicts, limits.RecordBytes, again, terms) { Withdrawal = _withdrawal };
+        var mint = new Mint(key, _write, _conflicts, limits.RecordBytes, again, terms)
+        {
+            Withdrawal = _withdrawal,
+            Deadline = Call.Deadline,
+        };
         var item = new MintItem(mint) { Trace = trace };
         if (_withdrawal is not null) Context.QueuedPuts.Add(this);
         Hold(_write.Value.Length);
@@ -187,6 +191,7 @@ internal sealed class QuorumPut : QuorumRequest
         void OnCommitted(Applied? applied, bool isSynced, Exception? failure)
         {
             if (!Resume(span, applied is null)) return;
+            if (applied is not null) FailIfOverdue();
             CheckOwnGaps();
             NoteEarlierAttempt(applied);
             var mayHaveCommitted = failure?.GetBaseException() is StoreException { MayHaveCommitted: true };
@@ -195,6 +200,10 @@ internal sealed class QuorumPut : QuorumRequest
             RunEffects();
         }
     }
+
+    // After the deadline a refill no longer waits for this write, so an acknowledgement completes no quorum. The sweep
+    // alone would come too late in a process that was paused.
+    private void FailIfOverdue() => Coordination.TimePassed(Context.Now, Effects);
 
     // A resent put that finds its earlier attempt skips the check.
     private void NoteEarlierAttempt(Applied? applied)
@@ -224,6 +233,7 @@ internal sealed class QuorumPut : QuorumRequest
         void OnWritten(WriteOutcome outcome, KeptWrite? kept, bool isLate, bool isIncomplete)
         {
             if (!Resume(span, outcome == WriteOutcome.Refused)) return;
+            FailIfOverdue();
             if (isIncomplete && _conflicts == ConflictMode.LastWriteWins) Coordination.MetIncompleteReplica(Context.View);
             if (outcome == WriteOutcome.Refused) Coordination.Failed(place, isLate, Context.Now, Context.View, Effects);
             else Coordination.StoredAt(place, outcome == WriteOutcome.Synced, Effects, kept?.StampMs, kept is { IsCovered: true });

@@ -90,15 +90,17 @@ internal sealed class StepAsks
     {
         var first = batch[0].Ask.Request;
         var isWrite = first.Step != RoundStep.Read;
+        var deadline = batch.Max(queued => queued.Handler.Deadline);
         var request = new StepBatch(ImmutableArray.CreateRange(batch, queued => queued.Ask.Request))
         {
             Notify = isWrite && first.IsOwn ? _asks.Owner : null,
+            Deadline = deadline,
         };
         if (request.Notify is not null) _ownWrites.Add(request.Steps, batch);
         var sent = new SentBatch(queue, batch.Length, _scheduler.MonotonicClock);
         _sent.Enqueue(sent);
         long? timed = isWrite ? _times.Begin(queue.Node) : null;
-        var timeout = batch.Max(queued => queued.Handler.Deadline) - sent.At;
+        var timeout = deadline - sent.At;
         _asks.Await(request, AskAsync(queue.Node, request, timeout), (response, _) =>
         {
             if (timed is { } id) _times.End(id);

@@ -6,6 +6,7 @@ using Dynamo.Core.Gossip;
 using Dynamo.Core.Linearizable;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
@@ -19,15 +20,19 @@ internal sealed class DueRounds(DynamoSettings settings, ActorSystem system)
 {
     private const int MaxInFlight = 32;
 
+    // After this time the first primary may never ask: its disk may hang.
+    private const long OverdueMs = 5000;
+
     public ClusterView View { get; set; } = new(settings.Node.Id, ClusterState.Empty, []);
 
-    /// <summary>Skips the keys that another node coordinates. A key whose round fails stays due.</summary>
+    /// <summary>Skips the keys that another node coordinates, until they are overdue. A key whose round fails stays due.</summary>
     /// <remarks>Reads <see cref="View"/> only before its first await.</remarks>
-    public async Task RunAsync(IEnumerable<StorageKey> due)
+    public async Task RunAsync(IEnumerable<DueKey> due, long cutoffMs)
     {
         var view = View;
-        var own = due.Select(key => (Key: key, Route: RouteOf(view, key)))
-            .Where(round => round.Route is [var first, ..] && first == view.Self);
+        var own = due.Select(entry => (entry.Key, entry.At, Route: RouteOf(view, entry.Key)))
+            .Where(round => round.Route.IndexOf(view.Self) is var place
+                && (place == 0 || (place > 0 && cutoffMs - round.At >= OverdueMs)));
         foreach (var chunk in own.Chunk(MaxInFlight))
         {
             var replies = await Task.WhenAll(chunk.Select(round => CloseAsync(round.Key, round.Route, view)));

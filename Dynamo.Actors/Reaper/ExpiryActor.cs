@@ -70,18 +70,18 @@ internal sealed class ExpiryActor(DynamoSettings settings, IStorageEngine engine
         if (_clock.BurialCutoffMs(settings.Clock.MaxSkew) is not { } cutoffMs) return null;
         cutoffMs = Math.Min(cutoffMs, (_remoteOffsetMs + (long)Now.TotalMilliseconds) ?? cutoffMs);
         var due = engine.ScanDue(DueKind.Expiry, cutoffMs, after, StepKeys);
-        var linearizable = new List<StorageKey>();
+        var linearizable = new List<DueKey>();
         var (burials, room) = (ImmutableArray.CreateBuilder<Mutation>(), new ByteBudget(StepBytes));
         foreach (var entry in engine.Preloading(due, entry => new(new RecordKey(entry.Key))))
         {
             var key = new RecordKey(entry.Key);
             var record = _damaged.TryRead(engine, key);
             if (!room.TryTake(record?.EncodedBytes ?? 0)) break;
-            if (_rounds.View.State.IsLinearizable(entry.Key.Bucket)) linearizable.Add(entry.Key);
+            if (_rounds.View.State.IsLinearizable(entry.Key.Bucket)) linearizable.Add(entry);
             else if (record is not null) burials.Add(new BuryExpired(key, cutoffMs));
             after = entry;
         }
-        var rounds = _rounds.RunAsync(linearizable);
+        var rounds = _rounds.RunAsync(linearizable, cutoffMs);
         if (burials.Count > 0) await engine.WriteAsync(burials.DrainToImmutable());
         await rounds;
         return due.Count == 0 || (due.Count < StepKeys && after == due[^1]) ? null : after;

@@ -77,7 +77,7 @@ internal sealed class Acceptor(NodeId self, IStorageEngine engine, IActorRef rep
             sender.Tell(refused);
             return;
         }
-        ImmutableArray<Mutation> mutations = [.. taken.Select(i => new StoreStep(batch.Steps[i]))];
+        ImmutableArray<Mutation> mutations = [.. taken.Select(i => new StoreStep(batch.Steps[i], batch.Deadline))];
         var (store, gapsBefore) = (engine.Store, engine.Gaps);
         engine.WriteAsync(mutations, batch.Notify is null ? null : Announce).PipeTo(
             replica,

@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Dynamo.Core.Buckets;
 using Dynamo.Core.Linearizable;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
-using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Storage;
@@ -12,12 +10,8 @@ namespace Dynamo.Actors.Storage;
 /// <summary>A write that this node coordinates; its store mints the dot. Never leaves the process.</summary>
 public readonly record struct MintItem(Mint Mint)
 {
-    /// <summary>
-    /// Whether other replicas may get the write before it is on this node's disk. If that commit fails, the write
-    /// exists only elsewhere. This store decides conditions and the order of last writes, so it must not miss those.
-    /// </summary>
-    public bool MaySpreadEarly =>
-        Mint is { Conflicts: ConflictMode.Siblings, Terms: null or { Condition: PutCondition.None }, Again: null };
+    /// <summary>Whether other replicas may get the write before it is on this node's disk.</summary>
+    public bool MaySpreadEarly => Mint.MaySpreadEarly;
 
     /// <inheritdoc cref="ClientRequest.Trace"/>
     public TraceParent? Trace { get; init; }

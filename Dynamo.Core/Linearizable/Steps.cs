@@ -69,13 +69,15 @@ internal sealed record StepRequest(
 }
 
 /// <summary>Merges a step into a replica's record. The coordinator's own promise also begins its store's tenure.</summary>
-internal sealed record StoreStep(StepRequest Request) : Mutation(new RecordKey(Request.Key))
+internal sealed record StoreStep(StepRequest Request, TimeSpan? Deadline = null) : Mutation(new RecordKey(Request.Key))
 {
     public override long Bytes => base.Bytes + Request.Set.ValueBytes;
 
     public override CausalContext Seen => Request.Set.Clock;
 
     internal override bool IsVote => true;
+
+    internal override TimeSpan? SpreadsUntil => Deadline;
 
     public override Applied Apply(Record current, MintingStore store)
     {

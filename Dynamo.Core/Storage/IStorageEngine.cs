@@ -167,8 +167,11 @@ public interface IStorageEngine : IDisposable
     /// </param>
     Task<ImmutableArray<Applied>> WriteAsync(ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null);
 
-    /// <summary>The last commit whose steps of rounds the store has announced before its sync.</summary>
+    /// <summary>The last commit whose writes or steps of rounds were spread before its sync.</summary>
     Task AnnouncedSteps => Task.CompletedTask;
+
+    /// <summary>The latest deadline of that commit's requests, on the node's monotonic clock. Read it second.</summary>
+    TimeSpan AnnouncedUntil => TimeSpan.Zero;
 
     /// <summary>Drops all own records between two tokens, both included, without reading their values.</summary>
     /// <param name="digests">The XOR of the digests that the caller has seen in the range.</param>

@@ -109,6 +109,12 @@ public abstract record Mutation(RecordKey Key)
     /// <summary>The mutation copies writes that another replica has stored into this node's own record.</summary>
     internal virtual bool IsReplication => false;
 
+    /// <summary>
+    /// Other replicas get the result before it is synced here, and their acknowledgements count until this time on the
+    /// node's monotonic clock. Null: they do not.
+    /// </summary>
+    internal virtual TimeSpan? SpreadsUntil => null;
+
     /// <returns>The record is removed if <see cref="Applied.Versions"/> is empty.</returns>
     public abstract Applied Apply(Record current, MintingStore store);
 }
@@ -181,6 +187,18 @@ public sealed record Mint(
 
     /// <summary>Null: the write cannot be withdrawn. A withdrawn write changes nothing and gets no dot.</summary>
     internal Withdrawal? Withdrawal { get; init; }
+
+    /// <summary>That of the request.</summary>
+    internal TimeSpan Deadline { get; init; }
+
+    /// <summary>
+    /// Whether other replicas may get the write before it is on this node's disk. If that commit fails or hangs, the
+    /// write exists only elsewhere. So only plain puts do: this store decides conditions and the order of last writes,
+    /// and a refill must find an update here.
+    /// </summary>
+    internal bool MaySpreadEarly => this is { Conflicts: ConflictMode.Siblings, Terms: null, Again: null };
+
+    internal override TimeSpan? SpreadsUntil => MaySpreadEarly ? Deadline : null;
 
     public override Applied Apply(Record current, MintingStore store)
     {

@@ -16,6 +16,9 @@ internal sealed record StepBatch(ImmutableArray<StepRequest> Steps) : StoreReque
 {
     /// <summary>A local coordinator, which learns the likely votes before the fsync. Not on the wire.</summary>
     public IActorRef? Notify { get; init; }
+
+    /// <summary>The latest deadline of that coordinator's requests, on the monotonic clock. Not on the wire.</summary>
+    public TimeSpan? Deadline { get; init; }
 }
 
 internal sealed record Votes(ImmutableArray<Vote> All) : IWireMessage

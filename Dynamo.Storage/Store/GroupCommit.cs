@@ -30,6 +30,7 @@ internal sealed class GroupCommit
     private Committed? _inDoubt;
     private bool _wasReadInDoubt;
     private long _began;
+    private long _announcedUntilTicks;
 
     public GroupCommit(IBackend backend, RecordCache? cache, StoreOptions options)
     {
@@ -61,6 +62,9 @@ internal sealed class GroupCommit
         get => Volatile.Read(ref field);
         private set => Volatile.Write(ref field, value);
     } = Task.CompletedTask;
+
+    /// <inheritdoc cref="IStorageEngine.AnnouncedUntil"/>
+    public TimeSpan AnnouncedUntil => new(Volatile.Read(ref _announcedUntilTicks));
 
     /// <summary>As of the last commit.</summary>
     public StoreState State => _state;
@@ -100,7 +104,7 @@ internal sealed class GroupCommit
         {
             FailJobs(e);
         }
-        if (_options.SyncsCommits && _prepared is not null) _options.Notify(() => _jobs.ForEach(AnnounceDots));
+        if (_options.SyncsCommits && _prepared is not null) _options.Notify(Announce);
         return true;
     }
 
@@ -163,9 +167,18 @@ internal sealed class GroupCommit
         }
     }
 
-    private void AnnounceDots(CommitJob job)
+    private void Announce()
     {
-        if (job is { DotsAssigned: not null, Mutations: [{ IsVote: true }, ..] }) AnnouncedSteps = job.Task;
+        if (_jobs.Max(job => job.SpreadsUntil) is { } until)
+        {
+            Volatile.Write(ref _announcedUntilTicks, until.Ticks);
+            AnnouncedSteps = _jobs[^1].Task;
+        }
+        _jobs.ForEach(AnnounceDots);
+    }
+
+    private static void AnnounceDots(CommitJob job)
+    {
         try
         {
             if (job.Failure is null) job.DotsAssigned?.Invoke(job.Results);

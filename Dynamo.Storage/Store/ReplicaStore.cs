@@ -204,6 +204,8 @@ public class ReplicaStore : IStorageEngine
 
     public Task AnnouncedSteps => _writer.AnnouncedSteps;
 
+    public TimeSpan AnnouncedUntil => _writer.AnnouncedUntil;
+
     public Task SetMetaAsync(string name, byte[] value) => Submit(new CommitJob([]) { NamedValue = (name, value) });
 
     public async Task<bool> DropRangeAsync(Token first, Token last, ulong digests)

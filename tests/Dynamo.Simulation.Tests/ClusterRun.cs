@@ -161,7 +161,8 @@ internal sealed class ClusterRun
         var (cluster, chaos) = (Host.Cluster, Host.Chaos);
         foreach (var site in _sites) site.Workload.IsOver = true;
         foreach (var site in Survivors.Where(_ => _fleet is null)) site.Chaos.Heal();
-        var lasting = _scenario.HasLastingFaults ? LastingFaults.Strike(cluster, chaos, _scenario, _world.Stream("lasting")) : null;
+        var lasting = _scenario.HangsDisk ? LastingFaults.HangDisk(cluster, chaos, Host.Workload, _world.Stream("lasting"))
+            : _scenario.HasLastingFaults ? LastingFaults.Strike(cluster, chaos, _scenario, _world.Stream("lasting")) : null;
         cluster.Finish(Task.WhenAll(_running));
         foreach (var site in Survivors) site.Cluster.LiftMoveThrottle();
         if (_fleet is not null) _found.AddRange(_fleet.Check());

@@ -61,6 +61,7 @@ internal static class Courses
         ["StopsUnannounced"] = new(Rule.Available, StopCourses.Options, StopCourses.StopBesideDeadMember),
         ["ClientsNotTold"] = new(Rule.Available, new(Nodes: 3), StopCourses.PutFromIdleClient),
         ["WalksEndEarly"] = new(Rule.RecoveryPoint, HandoffCourses.Options, HandoffCourses.StopWithSoleCopy),
+        ["ComparisonsSkipTheQueue"] = new(Rule.StrictQuorums, HungDiskCourses.Options, HungDiskCourses.LoseDiskBesideSlowCoordinator),
         ["FoundingsShareCalls"] = new(
             Rule.RecoveryHolds, Three with { Grace = TimeSpan.FromSeconds(4) },
             AbandonedRecovery.StrayIntoRunningCluster),

@@ -44,6 +44,14 @@ public sealed record Scenario
         ["spread-commits"] = new() { HasRegisters = true, StrikesSpreadCommits = true, Focus = Step.OwnData },
         ["lasting"] = new() { HasLastingFaults = true },
         ["lasting-registers"] = new() { HasLastingFaults = true, HasRegisters = true },
+        ["hung-disks"] = new()
+        {
+            HasLastingFaults = true,
+            HangsDisk = true,
+            HasRegisters = true,
+            Focus = Step.OwnData,
+            Faults = [Fault.SlowDisk, Fault.StalledDisk, Fault.Crash, Fault.Pause],
+        },
         ["declared-indexes"] = new() { HasIndex = true, IsIndexDeclared = true, Nodes = 4, ChangesRing = true },
         ["full-disks"] = new() { HasLastingFaults = true, Nodes = 4, Lasting = (Dead: 0, Full: 2), Faults = [Fault.SlowDisk] },
         ["dead-pairs"] =
@@ -132,6 +140,9 @@ public sealed record Scenario
 
     /// <inheritdoc cref="Liveness.LastingFaults"/>
     public bool HasLastingFaults { get; init; }
+
+    /// <inheritdoc cref="Liveness.LastingFaults.HangDisk"/>
+    public bool HangsDisk { get; init; }
 
     /// <inheritdoc cref="Liveness.Fleet"/>
     public bool IsFleet { get; init; }
@@ -283,6 +294,7 @@ public sealed record Scenario
         : StrikesSpreadCommits ? this with { Nodes = random.Next(3, 5), ChangesRing = random.Next(4) == 0 }
         : HasAbsentConsumer ? this with { ChangesRing = random.Next(4) == 0, ChangesN = random.Next(4) == 0 }
         : HasIndex ? this with { Reaps = random.Next(2) == 0, ChangesRing = random.Next(3) == 0 }
+        : HangsDisk ? this with { Nodes = random.Next(3, 5) }
         : HasLastingFaults && HasRegisters ? this with
         {
             Nodes = random.Next(3, 5),

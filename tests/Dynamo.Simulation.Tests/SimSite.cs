@@ -62,7 +62,7 @@ internal sealed class SimSite
     /// <param name="name">Empty: the only site.</param>
     public static SimOptions OptionsOf(Scenario scenario, string name, Random random)
     {
-        var syncs = (random.Next(3) > 0 && !scenario.IsCrowded) || scenario.StrikesSpreadCommits;
+        var syncs = (random.Next(3) > 0 && !scenario.IsCrowded) || scenario.StrikesSpreadCommits || scenario.HangsDisk;
         var settings = Simulation.SettingsOf(scenario, random);
         if (scenario.Sites > 1) settings += $"dynamo.links.journal-bytes = {(random.Next(3) == 0 ? 200 : 1 << 20)}\n";
         var options = new SimOptions(SyncsCommits: syncs, Mutation: scenario.Storage, Overrides: settings)

@@ -36,7 +36,7 @@ public sealed class SyncCountTests
 
         Assert.Equal(
             [
-                ("put", 1), ("put with a TTL", 1), ("update", 1), ("conditional put", 2), ("last-write-wins put", 2),
+                ("put", 1), ("put with a TTL", 2), ("update", 2), ("conditional put", 2), ("last-write-wins put", 2),
                 ("linearizable put", 3), ("refused linearizable put", 0),
             ],
             counted);

@@ -59,6 +59,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public Task AnnouncedSteps => inner.AnnouncedSteps;
 
+    public TimeSpan AnnouncedUntil => inner.AnnouncedUntil;
+
     public bool IsVolatile => inner.IsVolatile;
 
     public string? Warning => inner.Warning;

@@ -23,4 +23,7 @@ public enum Hazard
 
     /// <summary>A linearizable collection is queried while no majority of its primaries can store a vote.</summary>
     TooFewVoters,
+
+    /// <summary>A node loses its disk while a put's coordinator has a hung disk, and its third replica a slow one.</summary>
+    RefillBesideTwoSlowDisks,
 }

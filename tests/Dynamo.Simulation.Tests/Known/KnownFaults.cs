@@ -1,4 +1,5 @@
 using Dynamo.Core.Replicas;
+using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -29,6 +30,10 @@ internal static class KnownFaults
             Breaks(Hazard.TooFewVoters, Rule.Available)(found, world)
             && found.Text.StartsWith($"{Verb.Query} {Workload.Registers}/", StringComparison.Ordinal)
             && found.Text.Contains("the key is linearizable", StringComparison.Ordinal)),
+
+        // A plain put is spread before its coordinator's sync, and a comparison waits for no replica's sync.
+        new("refill-misses-put-beside-two-slow-disks", HungDiskCourses.PutBesideTwoSlowDisks,
+            Breaks(Hazard.RefillBesideTwoSlowDisks, Rule.StrictQuorums)),
 
         // The members refuse only a recovery that would make their stores old, or would discard a plan.
         new("revival-by-disk-of-young-recovery", StrayScripts.StrayFromYoungRecovery,

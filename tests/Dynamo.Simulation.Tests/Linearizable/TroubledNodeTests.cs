@@ -166,13 +166,13 @@ public sealed class TroubledNodeTests
     [InlineData(StorageMutation.None, true)]
     [InlineData(StorageMutation.ComparisonsSkipTheQueue, false)]
     public void A_refill_waits_for_the_step_that_its_source_has_spread(StorageMutation mutation, bool hasGap) => Run(
-        options: new(Nodes: 3, Partitions: 4, Mutation: mutation), test: stage =>
+        options: new(Nodes: 3, Partitions: 4, Mutation: mutation) { Grace = TimeSpan.FromMinutes(1) }, test: stage =>
     {
         var voter = stage.PrimariesOf("ann")[1];
         stage.Claim("warm", "1");
         stage.Pass(1);
         StallAfterSyncs(stage, 1);
-        _ = stage.Client.TryPutIfAbsentAsync(KeyOf("ann"), Bytes("1"));
+        _ = stage.Client.TryPutIfAbsentAsync(KeyOf("ann"), Bytes("1"), new(Timeout: TimeSpan.FromSeconds(30)));
         stage.Pass(0.1);
         Assert.Equal([false, true, true], stage.RecordsOf("ann").Select(record => record.HasProposal()));
 

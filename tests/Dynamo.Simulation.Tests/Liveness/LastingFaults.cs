@@ -1,9 +1,10 @@
 using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Liveness;
 
-/// <summary>Faults that follow the chaos and stay while <see cref="LivenessCheck"/> runs: dead nodes and full disks.</summary>
+/// <summary>Faults that follow the chaos and stay while <see cref="LivenessCheck"/> runs: dead nodes, and full or hung disks.</summary>
 public sealed class LastingFaults(SimCluster cluster)
 {
     /// <summary>Call right after the chaos, so that its refills and hints are still in progress.</summary>
@@ -47,11 +48,37 @@ public sealed class LastingFaults(SimCluster cluster)
         }
     }
 
+    /// <summary>A disk hangs in the sync of a write that its node has spread. Another node then starts empty.</summary>
+    public static LastingFaults HangDisk(SimCluster cluster, Chaos chaos, Workload workload, Random random)
+    {
+        var world = cluster.World;
+        world.Announced = process =>
+        {
+            world.Announced = null;
+            cluster.Nodes.Single(node => node.Process == process).Disk.IsHung = true;
+            world.Note($"the disk of {process.Name} hangs");
+        };
+        // The nodes may need some time after the chaos until they take a write.
+        for (var tries = 0; world.Announced is not null; tries++)
+        {
+            Assert.InRange(tries, 0, 100);
+            var (verb, bucket) = random.Next(2) == 0 ? (Verb.PutIfAbsent, Workload.Registers) : (Verb.Put, Workload.Plain);
+            cluster.Finish(workload.SendAsync(workload.Endpoints[0], isStrict: false, new Operation(verb, workload.FreshKey(bucket))));
+            world.RunFor(TimeSpan.FromMilliseconds(300));
+        }
+        var emptied = random.GetItems([.. cluster.Members.Where(node => node.Process.IsAlive && !node.Disk.IsHung)], 1)[0];
+        if (!chaos.TryLose(emptied.Id)) return new LastingFaults(cluster);
+        cluster.Kill(emptied, losesTail: false);
+        emptied.Disk.Wipe();
+        cluster.Start(emptied);
+        return new LastingFaults(cluster);
+    }
+
     public void Heal()
     {
         foreach (var node in cluster.Nodes.Take(cluster.Shape.Nodes).Where(node => !node.IsGone))
         {
-            (node.Disk.IsFull, node.Disk.Room) = (false, DiskRoom.Enough);
+            (node.Disk.IsFull, node.Disk.IsHung, node.Disk.Room) = (false, false, DiskRoom.Enough);
             if (!node.Process.IsAlive) cluster.Start(node);
         }
         cluster.World.Network.Heal();

@@ -130,9 +130,11 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         _found.AddRange(backups.CheckContents());
     }
 
-    // The manual's remedies: a dead node is replaced or removed, and a full cluster grows. A node may also leave.
+    // The manual's remedies: a dead node, or one whose disk hangs, is replaced or removed, and a full cluster grows.
+    // A node may also leave.
     private void ChangeRing()
     {
+        foreach (var hung in Running.Where(node => node.Disk.IsHung).ToArray()) cluster.Kill(hung, losesTail: false);
         SimNode[] dead = [.. cluster.Nodes.Take(cluster.Shape.Nodes).Except(Running)];
         // A founder that never ran has nothing to lose.
         if (!dead.All(node => node.Engine is null || chaos.TryLose(node.Id))) return;

@@ -79,7 +79,8 @@ internal sealed class Oracle(SimCluster cluster)
     public bool CanVote(KeyRange range, int n, bool storesValue)
     {
         var primaries = Primaries(range, n);
-        var voters = primaries.Count(node => Holds(node, range) && (storesValue ? node.Disk.TakesWrites : !node.Disk.IsFull));
+        var voters = primaries.Count(node =>
+            Holds(node, range) && (storesValue ? node.Disk.TakesWrites : node.Disk is { IsFull: false, IsHung: false }));
         return 2 * voters > primaries.Length;
     }
 

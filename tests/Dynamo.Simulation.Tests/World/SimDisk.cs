@@ -51,7 +51,7 @@ public enum StorageMutation
     /// <summary>An old store is treated as a marked copy if it starts while another node is down.</summary>
     OldStoresTrustedInOutages = 1 << 11,
 
-    /// <summary>A comparison of hash trees does not wait for the commit of the steps that have spread.</summary>
+    /// <summary>A comparison of hash trees does not wait for the commit of the writes and steps that have spread.</summary>
     ComparisonsSkipTheQueue = 1 << 12,
 }
 
@@ -66,6 +66,7 @@ public sealed class SimDisk(Random random, TimeSpan maxCopyAge) : IBackend, ICom
     private MemoryBackend _rows = new();
     private Func<TimeSpan> _now = () => TimeSpan.Zero;
     private int? _readPhase;
+    private TimeSpan? _hungSince;
     private RowBatch? _inLog;
     private DamagedRange? _damage;
     private StoreId _id;
@@ -79,6 +80,15 @@ public sealed class SimDisk(Random random, TimeSpan maxCopyAge) : IBackend, ICom
 
     /// <summary>Extra time for each commit: exactly this.</summary>
     public TimeSpan Stall { get; set; }
+
+    /// <summary>No commit ends while this is set. Reads go on.</summary>
+    public bool IsHung
+    {
+        get => _hungSince is not null;
+        set => _hungSince = value ? _hungSince ?? _now() : null;
+    }
+
+    public TimeSpan CommitDelay => (_now() - _hungSince) ?? TimeSpan.Zero;
 
     /// <summary>Every write fails. Half of them reach the log all the same, and show when it is next recovered.</summary>
     public bool IsFull { get; set; }
@@ -103,7 +113,7 @@ public sealed class SimDisk(Random random, TimeSpan maxCopyAge) : IBackend, ICom
 
     public bool HasDamagedRecord => _damage is not null;
 
-    public bool TakesWrites => !IsFull && Room < DiskRoom.Full;
+    public bool TakesWrites => !IsFull && !IsHung && Room < DiskRoom.Full;
 
     /// <summary>The truth for the oracle: all that this disk has ever lost, or may have lost without a trace.</summary>
     public List<KeyRange> Losses { get; } = [];

@@ -63,6 +63,8 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
 
         internal override bool IsReplication => Inner.IsReplication;
 
+        internal override TimeSpan? SpreadsUntil => Inner.SpreadsUntil;
+
         public override Applied Apply(Record current, MintingStore store)
         {
             var (mutation, broken) = (Inner, Engine._disk.Mutation);
@@ -82,6 +84,7 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
 
     private sealed class Driver : ICommitDriver
     {
+        private static readonly TimeSpan HangInterval = TimeSpan.FromMilliseconds(50);
         private readonly GroupCommit _writer;
         private readonly SimProcess _process;
         private readonly SimDisk _disk;
@@ -134,6 +137,11 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
         private void After(TimeSpan time, Action step) => _process.World.At(time, _process, () =>
         {
             if (_isClosed) return;
+            if (_disk.IsHung && PreparedOf(_writer) is not null)
+            {
+                After(HangInterval, step);
+                return;
+            }
             step();
             _process.World.Note($"commit {_process.Name} {_writer.State.Commits}");
             Step();
