@@ -37,11 +37,19 @@ internal sealed class Backends(ExtendedActorSystem system) : IExtension
         }
     }
 
+    /// <summary>The backends of all configured journals that have a client. No actor can use the others.</summary>
+    public IEnumerable<Backend> Journals() =>
+        from journal in PluginSections.In(system.Settings.Config, typeof(DynamoJournal))
+        where JournalSettings.From(journal.Section).ConnectionString.Length > 0 || SharedClient() is not null
+        select For(journal.Section);
+
+    private IDynamoClient? SharedClient() => Client ?? RegisteredClient();
+
     private IDynamoClient ClientFor(JournalSettings settings)
     {
         if (settings.ConnectionString.Length == 0)
         {
-            return Client ?? RegisteredClient() ?? throw new ConfigurationException(
+            return SharedClient() ?? throw new ConfigurationException(
                 $"the journal has no client: set {DynamoPersistence.JournalId}.connection-string, "
                 + "or call services.AddDynamoClient or DynamoPersistence.UseClient");
         }

@@ -30,7 +30,7 @@ internal sealed record RepairSnapshots(Func<string, Task<long>> LatestOf, bool M
         if (options.SnapshotPluginId is not null) return new(id => LatestInAsync(store, id));
 
         // Every configuration has the package's own section, whether or not the application has set it up.
-        var others = SnapshotStoreSections.In(config)
+        var others = PluginSections.In(config, typeof(DynamoSnapshotStore))
             .FindAll(other => other.PluginId != pluginId && other.PluginId != DynamoPersistence.SnapshotStoreId);
         return new(AgreedAsync, MayRefuse: store != journal || others.Count > 0);
 
@@ -39,8 +39,7 @@ internal sealed record RepairSnapshots(Func<string, Task<long>> LatestOf, bool M
         {
             var inDefault = await LatestInAsync(store, id).ConfigureAwait(false);
             var inOwn = await NumberInAsync(journal).ConfigureAwait(false);
-            // If the store's bucket has a log of this id, the snapshot may be that of another journal's actor.
-            var defaultCounts = inOwn == inDefault || (inOwn == 0 && !await HasLogAsync(store, id).ConfigureAwait(false));
+            var defaultCounts = inOwn == inDefault || (inOwn == 0 && !await HasOtherLogAsync(id).ConfigureAwait(false));
             if (!defaultCounts) throw Disagreement($"the journal's bucket {journal.Settings.Bucket}", inOwn);
             foreach (var (otherId, section) in others)
             {
@@ -59,7 +58,21 @@ internal sealed record RepairSnapshots(Func<string, Task<long>> LatestOf, bool M
                 + $"Set {nameof(options.SnapshotPluginId)} to this actor's snapshot store, and also "
                 + $"{nameof(options.PersistenceId)} unless all actors of the journal use that store");
         }
+
+        // If another journal has a log of this id, the default store's snapshot may be that of its actor.
+        async Task<bool> HasOtherLogAsync(string id)
+        {
+            var otherJournals = backends.Journals().Where(other => BucketOf(other) != BucketOf(journal));
+            foreach (var other in otherJournals.Prepend(store).Distinct())
+            {
+                if (await HasLogAsync(other, id).ConfigureAwait(false)) return true;
+            }
+            return false;
+        }
     }
+
+    private static (string Cluster, string Bucket) BucketOf(Backend backend) =>
+        (backend.Settings.ConnectionString, backend.Settings.Bucket);
 
     private static string Describe(long number) => number == 0 ? "none" : $"number {number}";
 
@@ -70,9 +83,9 @@ internal sealed record RepairSnapshots(Func<string, Task<long>> LatestOf, bool M
     }
 
     // A lost site may have taken either an id's entry or its head with it.
-    private static async Task<bool> HasLogAsync(Backend store, string id)
+    private static async Task<bool> HasLogAsync(Backend backend, string id)
     {
-        var records = store.Records;
+        var records = backend.Records;
         var entry = await records.GetAsync(records.Layout.Id(id)).ConfigureAwait(false);
         var head = await records.GetAsync(records.Layout.HeadOf(id)).ConfigureAwait(false);
         return entry.IsFound || head.IsFound;

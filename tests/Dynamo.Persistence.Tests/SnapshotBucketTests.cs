@@ -8,6 +8,7 @@ namespace Dynamo.Persistence.Tests;
 public sealed class SnapshotBucketTests(SharedCluster cluster) : PluginTest(cluster, otherPlugins: NewPlugins())
 {
     private const string JournalId = "akka.persistence.journal.events";
+    private const string SecondJournalId = "billing.journal";
 
     private Backend Journal => Backends.Of(Sys).Named(JournalId);
 
@@ -45,6 +46,20 @@ public sealed class SnapshotBucketTests(SharedCluster cluster) : PluginTest(clus
         Assert.Equal(["plain", "saved"], left.Actors.Select(actor => actor.PersistenceId));
     }
 
+    // The other actor's snapshot is in the default store. This one has none, so its first event is healthy state.
+    [Fact]
+    public async Task A_repair_refuses_a_snapshot_that_may_be_of_another_journal_s_actor()
+    {
+        await WriteWithHoleAsync("twin");
+        await Backends.Of(Sys).Named(SecondJournalId).LogOf("twin").RegisterAsync();
+        await SaveSnapshotAsync("twin", 2);
+
+        await Assert.ThrowsAsync<ConfigurationException>(() => Admin.RepairAsync(new()));
+
+        var left = await Admin.RepairAsync(new() { SnapshotSequenceNrOf = _ => Task.FromResult(0L), DryRun = true });
+        Assert.Equal(1, Assert.Single(left.Actors).KeptTo);
+    }
+
     // A dry run does not rebuild a lost head, so it finds no hole in that log.
     [Fact]
     public async Task A_refusal_that_comes_after_a_change_is_in_the_report()
@@ -63,6 +78,7 @@ public sealed class SnapshotBucketTests(SharedCluster cluster) : PluginTest(clus
 
     private static string NewPlugins() => $$"""
         {{JournalId}} { class = "Dynamo.Persistence.DynamoJournal, Dynamo.Persistence", bucket = b{{Guid.NewGuid():n}} }
+        {{SecondJournalId}} { class = "Dynamo.Persistence.DynamoJournal, Dynamo.Persistence", bucket = b{{Guid.NewGuid():n}} }
         """;
 
     private Task SaveSnapshotAsync(string id, long sequenceNr) =>
