@@ -5,7 +5,7 @@ using CsvHelper.Configuration;
 namespace Dynamo.Cli.Bulk;
 
 /// <summary>A row of a CSV file. A quoted cell may make it span several lines.</summary>
-/// <param name="HasBadQuote">A cell opens a quote, and does not close it at its end.</param>
+/// <param name="HasBadQuote">A cell opens a quote after white space or a BOM, or does not close it at its end.</param>
 /// <param name="HasInnerQuote">An unquoted cell contains a quote, which is text.</param>
 internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Cells, bool HasBadQuote, bool HasInnerQuote)
 {
@@ -29,8 +29,7 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
             IgnoreBlankLines = false,
             BadDataFound = cell =>
             {
-                var text = trims && delimiter != " " ? cell.Field.TrimStart(' ') : cell.Field;
-                if (text.StartsWith('"')) hasBadQuote = true;
+                if (OpensQuote(cell.Field)) hasBadQuote = true;
                 else hasInnerQuote = true;
             },
         };
@@ -44,4 +43,7 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
             hasInnerQuote = false;
         }
     }
+
+    // The writer of `1, "Smith, John"` meant a quoted cell. Read as text, it would split at its comma or line end.
+    private static bool OpensQuote(string cell) => cell.FirstOrDefault(c => !char.IsWhiteSpace(c) && c != '\uFEFF') == '"';
 }

@@ -26,6 +26,19 @@ public sealed partial class ImportFileTests
     public void Quoted_cells_keep_their_meaning_beside_such_a_quote() => Assert.Equal(
         ["1=5\" disk", "2=a\tb\n\"c\""], Read("id\ttext\n1\t5\" disk\n2\t\"a\tb\n\"\"c\"\"\"\n", TextById));
 
+    [Theory]
+    [InlineData("1, \"Smith, John\"")]
+    [InlineData("1,\t\"Smith, John\"")]
+    [InlineData("1, \"steps:\n2,then close\"")]
+    [InlineData("\uFEFF\"id\",\"text\",\"more\"")]
+    public void A_quote_that_only_white_space_or_a_bom_precedes_is_an_error(string row)
+    {
+        var records = Read($"id,text,more\n0,a,b\n{row}\n", TextById);
+
+        Assert.Equal("0=a", records[0]);
+        Assert.StartsWith("3: a quote is misplaced", records[1]);
+    }
+
     [Fact]
     public void A_header_may_have_such_a_quote() =>
         Assert.Equal(["1=a"], Read("id\t5\" disks\n1\ta\n", ById with { Value = "5\" disks" }));
