@@ -20,6 +20,8 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
     {
         var hasBadQuote = false;
         var hasInnerQuote = false;
+        // A bad row has left a quote open, so a later row with a quote may be the rest of its cell.
+        var isQuoteOpen = false;
         var configuration = new CsvConfiguration(CultureInfo.InvariantCulture)
         {
             Delimiter = delimiter,
@@ -29,7 +31,7 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
             IgnoreBlankLines = false,
             BadDataFound = cell =>
             {
-                if (OpensQuote(cell.Field)) hasBadQuote = true;
+                if (isQuoteOpen || OpensQuote(cell.Field)) hasBadQuote = true;
                 else hasInnerQuote = true;
             },
         };
@@ -38,6 +40,7 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
         {
             // The parser reports bad quotes while it builds the cells.
             var cells = parser.Record ?? [];
+            if (hasBadQuote && int.IsOddInteger(parser.RawRecord.AsSpan().Count('"'))) isQuoteOpen = !isQuoteOpen;
             yield return new CsvRow(line, parser.RawRow, parser.RawRecord, cells, hasBadQuote, hasInnerQuote);
             hasBadQuote = false;
             hasInnerQuote = false;

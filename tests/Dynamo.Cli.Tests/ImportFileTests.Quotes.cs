@@ -29,7 +29,6 @@ public sealed partial class ImportFileTests
     [Theory]
     [InlineData("1, \"Smith, John\"")]
     [InlineData("1,\t\"Smith, John\"")]
-    [InlineData("1, \"steps:\n2,then close\"")]
     [InlineData("\uFEFF\"id\",\"text\",\"more\"")]
     public void A_quote_that_only_white_space_or_a_bom_precedes_is_an_error(string row)
     {
@@ -38,6 +37,14 @@ public sealed partial class ImportFileTests
         Assert.Equal("0=a", records[0]);
         Assert.StartsWith("3: a quote is misplaced", records[1]);
     }
+
+    [Fact]
+    public void The_line_that_closes_such_a_quote_is_no_record() => Assert.Collection(
+        Read("id,text\n2,real\n1, \"steps:\n2,then close\"\n3,5\" disk\n", TextById),
+        record => Assert.Equal("2=real", record),
+        opening => Assert.StartsWith("3: a quote is misplaced", opening),
+        closing => Assert.StartsWith("4: a quote is misplaced", closing),
+        record => Assert.Equal("3=5\" disk", record));
 
     [Fact]
     public void A_header_may_have_such_a_quote() =>
