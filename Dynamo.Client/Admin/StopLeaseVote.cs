@@ -31,6 +31,10 @@ internal sealed class StopLeaseVote(
 
     private NodeId[] Voters => [.. _quorum.SelectMany(group => group.Nodes).Intersect(running).Order()];
 
+    /// <summary>How long the lease lasts before its confirmation. An endless timeout still gives it an end.</summary>
+    public static TimeSpan TentativeDurationFor(TimeSpan timeout) =>
+        TentativeTimeouts * (timeout < DynamoClient.LongestTimeout ? timeout : DynamoClient.LongestTimeout);
+
     /// <summary>An obstacle for each other node that holds a lease. Changes nothing.</summary>
     public async Task<string[]> RivalsAsync()
     {
@@ -50,7 +54,7 @@ internal sealed class StopLeaseVote(
         // Messages to a member stay in order, so the vote need not wait for these releases.
         foreach (var ended in _ended.DistinctBy(grant => (grant.Node, grant.Attempt))) _ = ReleaseAsync(ended);
         var own = running.Contains(node) ? await AskAsync(node, null).ConfigureAwait(false) : null;
-        var (began, tentative) = (nodes.Now, TentativeTimeouts * timeout);
+        var (began, tentative) = (nodes.Now, TentativeDurationFor(timeout));
         var lease = new StopLease(node, ThreadLocalRandom.Current.NextInt64(), own?.Run ?? 0, (long)tentative.TotalMilliseconds);
         var isTaken = false;
         try
