@@ -55,7 +55,7 @@ public static class DynamoIndexes
         var index = bucket.Client.DeclaredIndex(bucket.Name, name);
         if (bucket.Needs is null || !bucket.Needs.Indexes.TryGetValue(name, out var declaration))
             return new(bucket, index, expected: null);
-        return new(bucket, index, new ExpectedIndex(bucket.Name, name, declaration));
+        return new(bucket, index, new ExpectedIndex(bucket.Name, name, declaration, bucket.StoredNames));
     }
 
     /// <summary>

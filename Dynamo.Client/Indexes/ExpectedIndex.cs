@@ -1,25 +1,31 @@
+using Dynamo.Client.Schema;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Indexes;
 
 /// <summary>An index as the program has declared it. The cluster may have another declaration under that name.</summary>
-internal sealed record ExpectedIndex(string Bucket, string Name, IndexDeclaration Declaration)
+internal sealed record ExpectedIndex(string Bucket, string Name, IndexDeclaration Declaration, StoredNames? Names)
 {
     /// <exception cref="DynamoBadRequestException">The cluster's index would give other results.</exception>
     public void Require(IndexDeclaration actual)
     {
         if (IsServedBy(actual)) return;
         var reason = $"bucket {Bucket} has the index {Name} on {actual}, but this program declares it on "
-            + $"{Declaration}: give the changed index a new name";
+            + $"{Declaration}: correct the program's declaration, or give a changed index a new name";
         throw DynamoBadRequestException.Of(new(reason, "index", Code: FailureCodes.NoIndex));
     }
 
     private bool IsServedBy(IndexDeclaration actual)
     {
-        if (actual.Path != Declaration.Path || actual.IgnoresCase != Declaration.IgnoresCase) return false;
+        if (!IsSameField(Declaration.Path, actual.Path) || actual.IgnoresCase != Declaration.IgnoresCase) return false;
         // A program that declares no sort field relies on no order.
         if (Declaration.SortPath is null) return true;
-        return actual.SortPath == Declaration.SortPath && actual.SortType == Declaration.SortType;
+        if (!IsSameField(Declaration.SortPath, actual.SortPath)) return false;
+        return Declaration.GivenSortType is null || Declaration.GivenSortType == actual.SortType;
     }
+
+    // An operator may have given the index the spelling under which the codec stores the declared member.
+    private bool IsSameField(string declared, string? actual) =>
+        actual == declared || (actual is not null && actual == Names?.Respell(declared));
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 using Dynamo.Client.Typed;
 using Dynamo.Core.Indexes;
@@ -15,8 +14,8 @@ internal sealed class StoredNames(JsonTypeInfo root)
     /// <returns>Null: the codec is not one of our JSON codecs.</returns>
     public static StoredNames? Of<T>(IDynamoCodec<T> codec) => codec switch
     {
-        DocumentCodec<T> document => new(Contracts<T>.Of(document)),
-        LegacyJsonCodec<T> legacy => new(Contracts<T>.Of(legacy)),
+        DocumentCodec<T> document => new(document.WritingContract),
+        LegacyJsonCodec<T> legacy => new(legacy.WritingContract),
         _ => null,
     };
 
@@ -38,7 +37,7 @@ internal sealed class StoredNames(JsonTypeInfo root)
             JsonTypeInfoKind.Object =>
                 from member in WrittenMembersOf(contract)
                 where FieldSpellings.BeginsWith(path, member.Name)
-                from spelling in Below(member.Name, member.CustomConverter is null ? member.PropertyType : null)
+                from spelling in Below(member.Name, member.Type)
                 select spelling,
             JsonTypeInfoKind.Enumerable when !isPosition =>
                 SpellingsIn(ContractOf(contract.ElementType), path, depth + 1),
@@ -55,26 +54,21 @@ internal sealed class StoredNames(JsonTypeInfo root)
         }
     }
 
-    private IEnumerable<JsonPropertyInfo> WrittenMembersOf(JsonTypeInfo contract)
+    /// <returns>A member's type is null if it does not tell the names below that member.</returns>
+    private IEnumerable<(string Name, Type? Type)> WrittenMembersOf(JsonTypeInfo contract)
     {
         var derived = contract.PolymorphismOptions?.DerivedTypes.Select(type => ContractOf(type.DerivedType)) ?? [];
-        return derived.Prepend(contract)
+        var members = derived.Prepend(contract)
             .SelectMany(type => type?.Properties ?? [])
-            .Where(member => member.Get is not null && !member.IsExtensionData);
+            .Where(member => member.Get is not null && !member.IsExtensionData)
+            .Select(member => (member.Name, member.CustomConverter is null ? member.PropertyType : null));
+        if (contract.PolymorphismOptions is not { } polymorphism) return members;
+        return members.Append((polymorphism.TypeDiscriminatorPropertyName, null));
     }
 
     private JsonTypeInfo? ContractOf(Type? type)
     {
         if (type is null) return null;
         return root.Options.TryGetTypeInfo(Nullable.GetUnderlyingType(type) ?? type, out var contract) ? contract : null;
-    }
-
-    private static class Contracts<T>
-    {
-        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_contract")]
-        public static extern ref JsonTypeInfo<T> Of(DocumentCodec<T> codec);
-
-        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_writing")]
-        public static extern ref JsonTypeInfo<T> Of(LegacyJsonCodec<T> codec);
     }
 }

@@ -118,13 +118,16 @@ internal sealed record UnmetNeed(string Subject, BucketDifference Difference, Bu
             ? $"has no index {name}" : $"has the index {name} on {current}, and needs it on {needed}";
         var whyKept = index.Register != Register.Unset ? WasSet : null;
         if (state.FeedOf(bucket.Name) is { Id: > 0, IsOn: false }) whyKept ??= "the bucket's feed was turned off";
+        var command = IndexCommandOf(bucket.Name, name, needed);
         var stored = Respelled(needed, bucket.StoredNames);
         if (stored != needed)
         {
-            description += $"; the codec writes {Misspellings(needed, stored)}, so correct the program's declaration";
-            whyKept = ProgramMustChange;
+            // Either spelling may find nothing, so there is no command that a script could safely run.
+            description += $"; the codec writes {Misspellings(needed, stored)}, so correct the program's declaration, "
+                + $"or run `{command}` if the stored documents have the declared spelling";
+            whyKept = "the set-up cannot know which spelling the stored documents have";
+            command = "";
         }
-        var command = stored == current ? "" : IndexCommandOf(bucket.Name, name, stored);
         var patch = new BucketPatch(bucket.Name).WithIndex(name, needed.Encode());
         return new(IndexGeneration.RegisterPrefix + name, new(bucket.Name, description, command), patch, whyKept);
     }

@@ -36,6 +36,8 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
 
     public string ContentType => JsonValues.ContentType;
 
+    public JsonTypeInfo<T> WritingContract => _contract;
+
     /// <exception cref="NotSupportedException">A read could not restore the model.</exception>
     public static DocumentCodec<T> Of(JsonSerializerOptions options) =>
         Codecs.GetValue(options, static options => new DocumentCodec<T>(options));

@@ -27,6 +27,9 @@ public sealed class DynamoBucket<T>
     /// <summary>What the program has declared for the bucket. Null: it is not a declared bucket.</summary>
     internal Schema.BucketNeeds? Needs { get; private init; }
 
+    /// <summary>Null: the codec is not one of our JSON codecs.</summary>
+    internal Schema.StoredNames? StoredNames => Schema.StoredNames.Of(_codec);
+
     private bool RequiresLinearizable { get; init; }
 
     /// <summary>

@@ -28,6 +28,8 @@ internal sealed class LegacyJsonCodec<T> : IDynamoCodec<T>
 
     public string? ContentType { get; }
 
+    public JsonTypeInfo<T> WritingContract => _writing;
+
     public static LegacyJsonCodec<T> Of(JsonTypeInfo<T> type) => PlainCodecs.GetValue(type, _ => new(type, contentType: null));
 
     /// <inheritdoc cref="DynamoCodec.WebJson{T}()"/>

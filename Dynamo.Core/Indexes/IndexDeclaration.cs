@@ -32,7 +32,14 @@ public sealed record IndexDeclaration(string Path)
     public string? SortPath { get; init; }
 
     /// <summary>The type of the field at <see cref="SortPath"/>.</summary>
-    public IndexSortType SortType { get; init; }
+    public IndexSortType SortType
+    {
+        get => GivenSortType ?? IndexSortType.Text;
+        init => GivenSortType = value;
+    }
+
+    /// <summary>Null: <see cref="SortType"/> was omitted. Equality treats that as text.</summary>
+    internal IndexSortType? GivenSortType { get; private init; }
 
     /// <summary>Times may end like "+00", as PostgreSQL writes them. A generation keeps its parser.</summary>
     internal bool ReadsHourOffsets { get; init; }
@@ -41,6 +48,15 @@ public sealed record IndexDeclaration(string Path)
     internal static string[] SortWords { get; } = ["text", "number", "time"];
 
     internal string SortWord => SortWords.ElementAtOrDefault((int)SortType) ?? $"{SortType}";
+
+    private (string, bool, string?, IndexSortType, bool) Identity =>
+        (Path, IgnoresCase, SortPath, SortType, ReadsHourOffsets);
+
+    /// <summary>Whether both declare the same index.</summary>
+    public bool Equals(IndexDeclaration? other) => other is not null && Identity == other.Identity;
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Identity.GetHashCode();
 
     /// <summary>The declaration in words.</summary>
     public override string ToString() =>

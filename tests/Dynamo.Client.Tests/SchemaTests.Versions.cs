@@ -26,6 +26,7 @@ public sealed partial class SchemaTests
         IndexDeclaration[] others =
         [
             ByOrders with { Path = "verifiedEmail" },
+            ByOrders with { Path = "VerifiedEmail" },
             ByOrders with { IgnoresCase = true },
             ByOrders with { SortPath = "email" },
             ByOrders with { SortType = IndexSortType.Text },
@@ -35,13 +36,15 @@ public sealed partial class SchemaTests
         {
             var refusal = await Assert.ThrowsAsync<DynamoBadRequestException>(() => FindAsync("email", other, query));
             Assert.Equal(FailureCodes.NoIndex, refusal.Code);
-            Assert.Contains($"on {ByOrders}, but this program declares it on {other}:", refusal.Message);
+            Assert.Contains($"on {ByOrders}, but this program declares it on {other}: correct the", refusal.Message);
         }
         var textBound = query with { From = "a" };
         Assert.Contains("but this program declares", await RefusalAsync(others[^1], textBound));
         Assert.Contains("'from' must be a number", await RefusalAsync(ByOrders, textBound));
         Assert.Equal(["eve"], await FindAsync("email", ByOrders, query));
         Assert.Equal(["eve"], await FindAsync("email", new("email"), query));
+        Assert.Equal(["eve"], await FindAsync("email", new("email") { SortPath = "orders" }, query));
+        Assert.Equal(["eve"], await FindAsync("email", ByOrders with { Path = "Email", SortPath = "Orders" }, query));
         Assert.Equal(["eve"], await FindAsync("another", others[0], query));
 
         async Task<string> RefusalAsync(IndexDeclaration declared, IndexQuery bounded) =>
@@ -69,7 +72,8 @@ public sealed partial class SchemaTests
         var difference = Assert.Single(await services.SetUpDynamoBucketsAsync());
 
         Assert.Contains(advice, difference.Description);
-        Assert.Contains("--path email --sort-path orders", difference.Command);
+        Assert.Contains("--path Email --sort-path Orders --sort-type text` if the stored documents", difference.Description);
+        Assert.Empty(difference.Command);
         var health = await HealthAsync(services);
         Assert.Equal(HealthStatus.Degraded, health.Status);
         Assert.Contains($"has no index email; {advice}", health.Description);

@@ -41,6 +41,18 @@ public sealed class StoredNamesTests
     public void A_collection_of_itself_has_no_member() =>
         Assert.Equal("Name", StoredNames.Of(DynamoCodec.Json<Tree>(JsonSerializerOptions.Default))!.Respell("Name"));
 
+    [Theory]
+    [InlineData("kind")]
+    [InlineData("Kind")]
+    public void A_type_discriminator_is_written_beside_a_member_of_another_case(string path) =>
+        Assert.Equal(path, StoredNames.Of(DynamoCodec.Json<Shape>(JsonSerializerOptions.Default))!.Respell(path));
+
+    [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
+    [JsonDerivedType(typeof(Circle), "circle")]
+    public abstract record Shape(int Kind);
+
+    public sealed record Circle(int Kind) : Shape(Kind);
+
     public sealed record Address(string City);
 
     public readonly record struct Point(int X);
