@@ -1,4 +1,4 @@
-using Dynamo.Client.Schema;
+using Dynamo.Client.Typed;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Indexes;
 

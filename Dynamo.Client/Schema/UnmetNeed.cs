@@ -1,3 +1,4 @@
+using Dynamo.Client.Typed;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;

@@ -28,7 +28,7 @@ public sealed class DynamoBucket<T>
     internal Schema.BucketNeeds? Needs { get; private init; }
 
     /// <summary>Null: the codec is not one of our JSON codecs.</summary>
-    internal Schema.StoredNames? StoredNames => Schema.StoredNames.Of(_codec);
+    internal StoredNames? StoredNames => StoredNames.Of(_codec);
 
     private bool RequiresLinearizable { get; init; }
 

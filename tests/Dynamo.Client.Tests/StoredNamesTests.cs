@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Dynamo.Client.Schema;
 using Dynamo.Client.Typed;
 
 namespace Dynamo.Client.Tests;

@@ -1,9 +1,8 @@
 using System.Globalization;
 using System.Text.Json.Serialization.Metadata;
-using Dynamo.Client.Typed;
 using Dynamo.Core.Indexes;
 
-namespace Dynamo.Client.Schema;
+namespace Dynamo.Client.Typed;
 
 /// <summary>The names under which one of our JSON codecs stores the members of its type.</summary>
 internal sealed class StoredNames(JsonTypeInfo root)
