@@ -22,6 +22,10 @@ public sealed record IndexInfo(
     IReadOnlyList<NodeId> Followers, string? Failure)
 {
     internal const int MaxUnreadable = 1000;
+
+    /// <summary>The command that lists the values that this index cannot read.</summary>
+    internal string UnreadableCommand =>
+        $"dynamo find {ShellQuoting.Quote(Name)} --unreadable --bucket {ShellQuoting.Quote(Bucket)}";
 }
 
 public sealed partial class DynamoAdmin

@@ -10,10 +10,16 @@ internal sealed record ExpectedIndex(string Bucket, string Name, IndexDeclaratio
     /// <exception cref="DynamoBadRequestException">The cluster's index would give other results.</exception>
     public void Require(IndexDeclaration actual)
     {
-        if (IsServedBy(actual)) return;
-        var reason = $"bucket {Bucket} has the index {Name} on {actual}, but this program declares it on "
-            + $"{Declaration}: correct the program's declaration, or give a changed index a new name";
+        if (WhyRefused(actual) is not { } reason) return;
         throw DynamoBadRequestException.Of(new(reason, "index", Code: FailureCodes.NoIndex));
+    }
+
+    /// <returns>Why a lookup in the cluster's index fails; null: that index gives the declared results.</returns>
+    public string? WhyRefused(IndexDeclaration actual)
+    {
+        if (IsServedBy(actual)) return null;
+        return $"bucket {Bucket} has the index {Name} on {actual}, but this program declares it on "
+            + $"{Declaration}: correct the program's declaration, or give a changed index a new name";
     }
 
     private bool IsServedBy(IndexDeclaration actual)

@@ -1,3 +1,4 @@
+using Dynamo.Client.Schema;
 using Dynamo.Core.Indexes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -8,6 +9,7 @@ namespace Dynamo.Client.Indexes;
 public static class IndexHealthChecks
 {
     /// <summary>Adds the check "dynamo-index-BUCKET-NAME" of a declared index, through the program's client.</summary>
+    /// <remarks>It also fails while the injected typed bucket refuses lookups, because it declares another index.</remarks>
     /// <param name="checks">The program's health checks.</param>
     /// <param name="bucket">The bucket's name.</param>
     /// <param name="name">The index's name.</param>
@@ -15,7 +17,9 @@ public static class IndexHealthChecks
     public static IHealthChecksBuilder AddDynamoDeclaredIndex(
         this IHealthChecksBuilder checks, string bucket, string name, HealthStatus? failureStatus = null) => checks.Add(new(
             $"dynamo-index-{bucket}-{name}",
-            provider => new Check(DynamoClientServices.ClientIn(provider).DeclaredIndex(bucket, name).StatusAsync),
+            provider => new Check(
+                DynamoClientServices.ClientIn(provider).DeclaredIndex(bucket, name).StatusAsync,
+                () => DynamoSchema.WhyLookupsAreRefused(provider, bucket, name)),
             failureStatus, tags: null));
 
     /// <summary>
@@ -29,12 +33,14 @@ public static class IndexHealthChecks
             provider => new Check(provider.GetRequiredKeyedService<DynamoIndex<T>>(name).StatusAsync), failureStatus,
             tags: null));
 
-    private sealed class Check(Func<CancellationToken, Task<IndexStatus>> read) : IHealthCheck
+    private sealed class Check(Func<CancellationToken, Task<IndexStatus>> read, Func<string?>? whyRefused = null)
+        : IHealthCheck
     {
         public async Task<HealthCheckResult> CheckHealthAsync(
             HealthCheckContext context, CancellationToken cancellationToken = default)
         {
             var status = await DynamoResult.OfAsync(read(cancellationToken)).ConfigureAwait(false);
+            if (whyRefused?.Invoke() is { } reason) return new(context.Registration.FailureStatus, reason);
             var health = status.Value?.State switch
             {
                 IndexState.Current => HealthStatus.Healthy,

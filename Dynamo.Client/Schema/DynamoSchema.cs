@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using Dynamo.Client.Indexes;
 using Dynamo.Client.Typed;
+using Dynamo.Core.Indexes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -79,6 +81,16 @@ public static class DynamoSchema
             ?? throw new InvalidOperationException("no DynamoClient is registered: call services.AddDynamoClient");
         return new SchemaSetUp(client, LoggerIn(services), cancellation)
             .RunAsync([.. services.GetServices<DeclaredBucket>()]);
+    }
+
+    /// <returns>Why the injected typed bucket refuses lookups in the index; null: no such reason is known.</returns>
+    internal static string? WhyLookupsAreRefused(IServiceProvider provider, string bucket, string name)
+    {
+        var declared = provider.GetServices<DeclaredBucket>().FirstOrDefault(other => other.Name == bucket);
+        if (declared?.ValueType is null || !declared.Needs.Indexes.TryGetValue(name, out var needed)) return null;
+        if (RealClientIn(provider)?.KnownDirectory is not { } cluster) return null;
+        if (IndexGeneration.Of(cluster.State, bucket, name).Declaration is not { } actual) return null;
+        return new ExpectedIndex(bucket, name, needed, declared.StoredNames).WhyRefused(actual);
     }
 
     private static void Declare(

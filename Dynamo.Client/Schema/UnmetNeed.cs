@@ -17,6 +17,9 @@ internal sealed record UnmetNeed(string Subject, BucketDifference Difference, Bu
 {
     private const string WasSet = "it was set before";
     private const string ProgramMustChange = "the program must change";
+    private const string ReplacementWarning =
+        "; the command breaks running programs that use the index as it is, so if there are any, "
+        + "give the changed index a new name instead";
 
     /// <summary>Writes fail or lose data. Without an index or a feed, only lookups or consumers fail.</summary>
     public bool AffectsWrites => Patch[BucketOption.Linearizable] is not null || Patch[ConflictsOption] is not null;
@@ -129,6 +132,7 @@ internal sealed record UnmetNeed(string Subject, BucketDifference Difference, Bu
             whyKept = "the set-up cannot know which spelling the stored documents have";
             command = "";
         }
+        if (current is not null) description += ReplacementWarning;
         var patch = new BucketPatch(bucket.Name).WithIndex(name, needed.Encode());
         return new(IndexGeneration.RegisterPrefix + name, new(bucket.Name, description, command), patch, whyKept);
     }

@@ -62,6 +62,37 @@ public sealed partial class SchemaTests
     }
 
     [Fact]
+    public async Task The_check_of_an_index_fails_only_if_the_injected_bucket_refuses_its_lookups()
+    {
+        await node.Cluster.DeclareIndexAsync("probed", "email", ByOrders);
+        await node.Client.DeclaredIndex("probed", "email").FindPageAsync(new("a") { CatchUp = true, Timeout = Timeout });
+        var codec = DynamoCodec.Document<Account>();
+        var changed = new BucketNeeds { Indexes = { ["email"] = ByOrders with { IgnoresCase = true } } };
+        var unsorted = new BucketNeeds { Indexes = { ["email"] = new("Email") } };
+
+        var refused = await CheckAsync(all => all.AddDynamoBucket("probed", codec, changed));
+        var tolerated = await CheckAsync(all => all.AddDynamoBucket("probed", codec, changed), HealthStatus.Degraded);
+        var served = await CheckAsync(all => all.AddDynamoBucket("probed", codec, unsorted));
+        var untyped = await CheckAsync(all => all.AddDynamoBucket("probed", changed));
+        var undeclared = await CheckAsync(all => all.AddDynamoBucket("probed", codec));
+
+        Assert.Equal(HealthStatus.Unhealthy, refused.Status);
+        Assert.EndsWith("give a changed index a new name", refused.Description);
+        Assert.Equal(HealthStatus.Degraded, tolerated.Status);
+        Assert.All([served, untyped, undeclared], entry => Assert.NotEqual(HealthStatus.Unhealthy, entry.Status));
+
+        async Task<HealthReportEntry> CheckAsync(
+            Func<IServiceCollection, IServiceCollection> declare, HealthStatus? failureStatus = null)
+        {
+            await using var services = await ConnectAsync(node.Cluster, all =>
+                declare(all).AddHealthChecks().AddDynamoDeclaredIndex("probed", "email", failureStatus).Services);
+            var report = await services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+            Assert.NotEqual(HealthStatus.Unhealthy, report.Entries[DynamoSchema.HealthCheckName].Status);
+            return report.Entries["dynamo-index-probed-email"];
+        }
+    }
+
+    [Fact]
     public async Task A_path_in_the_wrong_case_is_reported_until_an_operator_creates_that_index()
     {
         var declared = new IndexDeclaration(nameof(Account.Email)) { SortPath = nameof(Account.Orders) };
@@ -146,7 +177,8 @@ public sealed partial class SchemaTests
         var difference = Assert.Single(await services.SetUpDynamoBucketsAsync());
 
         Assert.Equal(
-            "has the index email on verifiedEmail, and needs it on email "
+            "has the index email on verifiedEmail, and needs it on email; the command breaks running programs that use "
+                + "the index as it is, so if there are any, give the changed index a new name instead "
                 + "(not set up: another command changed it during the set-up)",
             difference.Description);
 

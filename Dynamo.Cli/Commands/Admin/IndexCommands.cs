@@ -66,7 +66,7 @@ internal static class IndexCommands
         $"index {index.Bucket}/{index.Name} on {index.Declaration}: {index.Status}"
         + (index.Followers.Count > 0 ? $"; followed by {string.Join(", ", index.Followers)}" : "")
         + (index.Unreadable == 0 ? "" : $"; {index.Unreadable}{(index.Unreadable >= IndexInfo.MaxUnreadable ? " or more" : "")} "
-            + "unreadable (see 'dynamo find --unreadable')")
+            + $"unreadable (see '{index.UnreadableCommand}')")
         + (index.Failure is null ? "" : $"; {index.Failure}")
         + (notes.Of(index.Bucket, index.Name) is { } note ? $"; {note}" : ""));
 
