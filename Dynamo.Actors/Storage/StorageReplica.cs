@@ -74,6 +74,7 @@ internal sealed class StorageReplica : UntypedActor
             case StoreRequest request when _fence.Blocks(request, Sender): break;
             case ReadBatch reads: Read(reads); break;
             case StepBatch steps when RefusesWrites || _fenced.Has(Sender): Sender.Tell(Votes.Abstaining(steps)); break;
+            case StepBatch { Notify: not null } own when IsHungBeyond(own.Deadline): Sender.Tell(Votes.Abstaining(own)); break;
             case StepBatch steps: _acceptor.Begin(steps, Sender, _reads, NextReader); break;
             case Acceptor.Performed steps: OnDone(_acceptor.Finish(steps)); break;
             // The sync follows all writes that this actor has taken.
@@ -125,6 +126,11 @@ internal sealed class StorageReplica : UntypedActor
             default: Unhandled(message); break;
         }
     }
+
+    // A round would wait for this store until its deadline, although another primary could coordinate it.
+    private bool IsHungBeyond(TimeSpan? deadline) =>
+        _engine.CommitDelay is var delay && delay >= _requestTimeout
+        && delay >= deadline - Context.System.Scheduler.MonotonicClock;
 
     private void OnDone(StoreDone done)
     {

@@ -68,6 +68,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.Available, "lasting-registers+LateVotesDropped" },
         { Rule.Available, "lasting-registers+FullDisksOnlyAbstain" },
         { Rule.Progress, "full-disks+FullNodesBlockFills" },
+        { Rule.Progress, "hung-disks+ComparisonsOutwaitDeadlines" },
         { Rule.NotOutvoted, "full-disks+FullNodesVote" },
         { Rule.TrueLosses, "refills+GapsOverstated" },
         { Rule.NothingHidden, "disasters+StoresSeemVolatile" },

@@ -105,6 +105,22 @@ public sealed class HungDiskTests
         Assert.Empty(stage.Cluster.World.Crashes);
     });
 
+    // Otherwise it waits until a peer proves faster, and the last primary of a key has no such peer.
+    [Fact]
+    public void A_primary_whose_disk_has_long_hung_does_not_wait_for_it() => Run(stage =>
+    {
+        var first = stage.PrimariesOf("ann")[0];
+        stage.Claim("warm", "1");
+        first.Disk.IsHung = true;
+        _ = first.Engine!.SetMetaAsync("hang", [1]);
+        stage.Pass(15);
+        var began = stage.Cluster.World.Now;
+
+        stage.Claim("ann", "1");
+
+        Assert.InRange(stage.Cluster.World.Now - began, TimeSpan.Zero, TimeSpan.FromMilliseconds(300));
+    });
+
     [Fact]
     public void A_lease_expires_while_the_disk_of_its_first_primary_hangs() => Run(stage =>
     {

@@ -53,6 +53,9 @@ public enum StorageMutation
 
     /// <summary>A comparison of hash trees does not wait for the commit of the writes and steps that have spread.</summary>
     ComparisonsSkipTheQueue = 1 << 12,
+
+    /// <summary>It waits for that commit beyond the deadlines of its requests.</summary>
+    ComparisonsOutwaitDeadlines = 1 << 13,
 }
 
 /// <summary>The back end of a simulated store: rows that outlive the process, and how to undo the last writes.</summary>

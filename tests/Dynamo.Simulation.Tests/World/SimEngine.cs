@@ -26,6 +26,9 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
     public new Task AnnouncedSteps =>
         _disk.Mutation.HasFlag(StorageMutation.ComparisonsSkipTheQueue) ? Task.CompletedTask : base.AnnouncedSteps;
 
+    public new TimeSpan AnnouncedUntil =>
+        _disk.Mutation.HasFlag(StorageMutation.ComparisonsOutwaitDeadlines) ? TimeSpan.FromDays(1) : base.AnnouncedUntil;
+
     public override Task<ImmutableArray<Applied>> WriteAsync(
         ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null)
     {
