@@ -145,8 +145,8 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     // find that here, so a comparison begins once that commit has ended, or once no acknowledgement counts any more.
     private void OnTreeRequest(TreeRequest request)
     {
-        if (request.Request is TreeRoots && _engine.AnnouncedSteps is { IsCompleted: false } commit
-            && _engine.AnnouncedUntil - Now is { Ticks: > 0 } limit)
+        if (request.Request is TreeRoots roots && _engine.AnnouncedSteps is { IsCompleted: false } commit
+            && _engine.AnnouncedUntil(TokensOf(roots)) - Now is { Ticks: > 0 } limit)
         {
             var (self, held) = (Self, new HeldRequest(request, Sender));
             Timers.StartSingleTimer(held, held, limit);
@@ -158,6 +158,12 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         // That commit may have ended since the turn began.
         _trees.TakeCommits();
         Sender.Tell(Answer(request.Request, request.Partitions));
+    }
+
+    private Func<Token, bool> TokensOf(TreeRoots roots)
+    {
+        var partitions = roots.Roots.Select(root => root.Partition).ToHashSet();
+        return token => View.Ring.IsNone || partitions.Contains(View.Ring.PartitionOf(token));
     }
 
     private void Release(HeldRequest held)

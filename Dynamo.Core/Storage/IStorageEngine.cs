@@ -170,8 +170,11 @@ public interface IStorageEngine : IDisposable
     /// <summary>The last commit whose writes or steps of rounds were spread before its sync.</summary>
     Task AnnouncedSteps => Task.CompletedTask;
 
-    /// <summary>The latest deadline of that commit's requests, on the node's monotonic clock. Read it second.</summary>
-    TimeSpan AnnouncedUntil => TimeSpan.Zero;
+    /// <summary>
+    /// The latest deadline of that commit's requests for the given tokens, on the node's monotonic clock. Zero if it has
+    /// none, or has ended. Read <see cref="AnnouncedSteps"/> first.
+    /// </summary>
+    TimeSpan AnnouncedUntil(Func<Token, bool> tokens) => TimeSpan.Zero;
 
     /// <summary>Drops all own records between two tokens, both included, without reading their values.</summary>
     /// <param name="digests">The XOR of the digests that the caller has seen in the range.</param>

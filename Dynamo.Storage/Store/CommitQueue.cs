@@ -27,9 +27,6 @@ internal sealed class CommitJob(ImmutableArray<Mutation> mutations) : TaskComple
     /// <summary>Receives the results before they are durable; see <see cref="IStorageEngine.WriteAsync"/>.</summary>
     public Action<ImmutableArray<Applied>>? DotsAssigned { get; init; }
 
-    /// <inheritdoc cref="Mutation.SpreadsUntil"/>
-    public TimeSpan? SpreadsUntil => DotsAssigned is null ? null : Mutations.Max(mutation => mutation.SpreadsUntil);
-
     public ImmutableArray<Applied> Results { get; set; } = [];
 
     public Exception? Failure { get; set; }

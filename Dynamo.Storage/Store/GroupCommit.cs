@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Storage.Backend;
@@ -25,12 +26,12 @@ internal sealed class GroupCommit
     private volatile StoreState _state;
     private volatile StoreException? _failure;
     private volatile Action<Committed>? _observer;
+    private volatile List<CommitJob>? _announced;
     private List<CommitJob> _jobs = [];
     private Committed? _prepared;
     private Committed? _inDoubt;
     private bool _wasReadInDoubt;
     private long _began;
-    private long _announcedUntilTicks;
 
     public GroupCommit(IBackend backend, RecordCache? cache, StoreOptions options)
     {
@@ -63,9 +64,6 @@ internal sealed class GroupCommit
         private set => Volatile.Write(ref field, value);
     } = Task.CompletedTask;
 
-    /// <inheritdoc cref="IStorageEngine.AnnouncedUntil"/>
-    public TimeSpan AnnouncedUntil => new(Volatile.Read(ref _announcedUntilTicks));
-
     /// <summary>As of the last commit.</summary>
     public StoreState State => _state;
 
@@ -76,6 +74,11 @@ internal sealed class GroupCommit
     public Action<string>? FeedObserver { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     public void Watch(Action<Committed> observer) => _observer = observer;
+
+    /// <inheritdoc cref="IStorageEngine.AnnouncedUntil"/>
+    public TimeSpan AnnouncedUntil(Func<Token, bool> tokens) => _announced?
+        .Where(job => job.DotsAssigned is not null).SelectMany(job => job.Mutations)
+        .Where(mutation => tokens(mutation.Key.Key.Token)).Max(mutation => mutation.SpreadsUntil) ?? TimeSpan.Zero;
 
     /// <summary>Applies the next group of jobs in memory and announces its dots. <see cref="Commit"/> follows.</summary>
     /// <returns>False: no job is ready.</returns>
@@ -113,7 +116,7 @@ internal sealed class GroupCommit
     {
         var jobs = _jobs;
         if (_prepared is { } commit) Write(commit);
-        (_jobs, _prepared) = ([], null);
+        (_jobs, _prepared, _announced) = ([], null, null);
         // The last step, because a caller may close the store in its continuation.
         _options.Notify(() => jobs.ForEach(job => job.Complete()));
     }
@@ -169,11 +172,9 @@ internal sealed class GroupCommit
 
     private void Announce()
     {
-        if (_jobs.Max(job => job.SpreadsUntil) is { } until)
-        {
-            Volatile.Write(ref _announcedUntilTicks, until.Ticks);
-            AnnouncedSteps = _jobs[^1].Task;
-        }
+        if (!_jobs.Exists(job => job.DotsAssigned is not null)) return;
+        _announced = _jobs;
+        AnnouncedSteps = _jobs[^1].Task;
         _jobs.ForEach(AnnounceDots);
     }
 

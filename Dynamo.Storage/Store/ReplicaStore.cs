@@ -204,7 +204,7 @@ public class ReplicaStore : IStorageEngine
 
     public Task AnnouncedSteps => _writer.AnnouncedSteps;
 
-    public TimeSpan AnnouncedUntil => _writer.AnnouncedUntil;
+    public TimeSpan AnnouncedUntil(Func<Token, bool> tokens) => _writer.AnnouncedUntil(tokens);
 
     public Task SetMetaAsync(string name, byte[] value) => Submit(new CommitJob([]) { NamedValue = (name, value) });
 

@@ -59,7 +59,7 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public Task AnnouncedSteps => inner.AnnouncedSteps;
 
-    public TimeSpan AnnouncedUntil => inner.AnnouncedUntil;
+    public TimeSpan AnnouncedUntil(Func<Token, bool> tokens) => inner.AnnouncedUntil(tokens);
 
     public bool IsVolatile => inner.IsVolatile;
 

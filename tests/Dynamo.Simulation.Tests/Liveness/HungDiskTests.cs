@@ -32,6 +32,24 @@ public sealed class HungDiskTests
         stage.Claim("bo", "2");
     });
 
+    [Fact]
+    public void A_hung_commit_holds_up_no_comparison_of_another_partition() => Run(options: LongGrace, test: stage =>
+    {
+        var primaries = stage.PrimariesOf("ann");
+        HangInNextAnnouncedCommit(stage, primaries[0]);
+        _ = stage.Client.TryPutIfAbsentAsync(KeyOf("ann"), Bytes("1"), Patient);
+        stage.Pass(1);
+        var ring = primaries[0].FullState.Ring.Serving;
+
+        stage.Cluster.Kill(primaries[1], losesTail: false);
+        primaries[1].Disk.Wipe();
+        stage.Cluster.Start(primaries[1]);
+        stage.Pass(25);
+
+        Assert.Single(Enumerable.Range(0, ring.PartitionCount).Select(ring.Tokens),
+            range => primaries[1].Engine!.Gaps.Overlaps(range.First, range.Last));
+    });
+
     // The pause keeps the coordinator's timers from ending the put at its deadline.
     [Fact]
     public void An_acknowledgement_after_the_deadline_completes_no_quorum() => Run(stage =>

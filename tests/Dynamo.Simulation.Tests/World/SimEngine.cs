@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Storage.Store;
@@ -26,8 +27,8 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
     public new Task AnnouncedSteps =>
         _disk.Mutation.HasFlag(StorageMutation.ComparisonsSkipTheQueue) ? Task.CompletedTask : base.AnnouncedSteps;
 
-    public new TimeSpan AnnouncedUntil =>
-        _disk.Mutation.HasFlag(StorageMutation.ComparisonsOutwaitDeadlines) ? TimeSpan.FromDays(1) : base.AnnouncedUntil;
+    public new TimeSpan AnnouncedUntil(Func<Token, bool> tokens) =>
+        _disk.Mutation.HasFlag(StorageMutation.ComparisonsOutwaitDeadlines) ? TimeSpan.FromDays(1) : base.AnnouncedUntil(tokens);
 
     public override Task<ImmutableArray<Applied>> WriteAsync(
         ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null)
