@@ -5,8 +5,8 @@ using CsvHelper.Configuration;
 namespace Dynamo.Cli.Bulk;
 
 /// <summary>A row of a CSV file. A quoted cell may make it span several lines.</summary>
-/// <param name="HasBadQuote">A cell opens a quote after white space or a BOM, or does not close it at its end.</param>
-/// <param name="HasInnerQuote">An unquoted cell contains a quote, which is text.</param>
+/// <param name="HasBadQuote">See <see cref="QuoteUse.Bad"/>. Such a row has no cells.</param>
+/// <param name="HasInnerQuote">See <see cref="QuoteUse.Inner"/>.</param>
 internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Cells, bool HasBadQuote, bool HasInnerQuote)
 {
     public const string NoQuotesAdvice = "if the file uses no quoting, pass --no-quotes";
@@ -18,8 +18,6 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
 
     public static IEnumerable<CsvRow> Read(TextReader reader, string delimiter, bool trims, bool hasQuoting)
     {
-        var hasBadQuote = false;
-        var hasInnerQuote = false;
         // A bad row has left a quote open, so a later row with a quote may be the rest of its cell.
         var isQuoteOpen = false;
         var configuration = new CsvConfiguration(CultureInfo.InvariantCulture)
@@ -29,24 +27,18 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
             TrimOptions = trims ? TrimOptions.Trim : TrimOptions.None,
             WhiteSpaceChars = delimiter == " " ? [] : [' '],
             IgnoreBlankLines = false,
-            BadDataFound = cell =>
-            {
-                if (isQuoteOpen || OpensQuote(cell.Field)) hasBadQuote = true;
-                else hasInnerQuote = true;
-            },
+            BadDataFound = null,
         };
         using var parser = new CsvParser(reader, configuration, leaveOpen: true);
         for (var line = 1L; parser.Read(); line = parser.RawRow + 1)
         {
-            // The parser reports bad quotes while it builds the cells.
-            var cells = parser.Record ?? [];
-            if (hasBadQuote && int.IsOddInteger(parser.RawRecord.AsSpan().Count('"'))) isQuoteOpen = !isQuoteOpen;
-            yield return new CsvRow(line, parser.RawRow, parser.RawRecord, cells, hasBadQuote, hasInnerQuote);
-            hasBadQuote = false;
-            hasInnerQuote = false;
+            var text = parser.RawRecord;
+            var quotes = hasQuoting ? CsvQuotes.In(text, delimiter, trims && delimiter != " ") : QuoteUse.Regular;
+            var isBad = quotes == QuoteUse.Bad || (isQuoteOpen && quotes == QuoteUse.Inner);
+            if (isBad && int.IsOddInteger(text.AsSpan().Count('"'))) isQuoteOpen = !isQuoteOpen;
+            // To build the cells, the parser copies the whole row for each one with a misplaced quote.
+            var cells = isBad ? [] : parser.Record ?? [];
+            yield return new CsvRow(line, parser.RawRow, text, cells, isBad, quotes == QuoteUse.Inner);
         }
     }
-
-    // The writer of `1, "Smith, John"` meant a quoted cell. Read as text, it would split at its comma or line end.
-    private static bool OpensQuote(string cell) => cell.FirstOrDefault(c => !char.IsWhiteSpace(c) && c != '\uFEFF') == '"';
 }
