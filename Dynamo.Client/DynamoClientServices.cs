@@ -82,4 +82,8 @@ public static class DynamoClientServices
     private static DynamoClient Create(IServiceProvider provider, DynamoClientOptions options) => DynamoClient.Create(
         options.Loggers is NullLoggerFactory && provider.GetService<ILoggerFactory>() is { } loggers
             ? options with { Loggers = loggers } : options);
+
+    /// <summary>The client behind any decorator; null if the program has none.</summary>
+    internal static DynamoClient? RealClientIn(IServiceProvider provider) =>
+        provider.GetService<DynamoClient>() ?? provider.GetService<IDynamoClient>() as DynamoClient;
 }

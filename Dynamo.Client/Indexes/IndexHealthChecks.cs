@@ -1,4 +1,3 @@
-using Dynamo.Client.Schema;
 using Dynamo.Core.Indexes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -19,7 +18,7 @@ public static class IndexHealthChecks
             $"dynamo-index-{bucket}-{name}",
             provider => new Check(
                 DynamoClientServices.ClientIn(provider).DeclaredIndex(bucket, name).StatusAsync,
-                () => DynamoSchema.WhyLookupsAreRefused(provider, bucket, name)),
+                () => WhyLookupsAreRefused(provider, bucket, name)),
             failureStatus, tags: null));
 
     /// <summary>
@@ -32,6 +31,14 @@ public static class IndexHealthChecks
             $"dynamo-index-{typeof(T).Name}-{name}",
             provider => new Check(provider.GetRequiredKeyedService<DynamoIndex<T>>(name).StatusAsync), failureStatus,
             tags: null));
+
+    /// <returns>Why the injected typed bucket refuses lookups in the index; null: no such reason is known.</returns>
+    private static string? WhyLookupsAreRefused(IServiceProvider provider, string bucket, string name)
+    {
+        var expected = provider.GetServices<ExpectedIndex>().FirstOrDefault(index => index.Bucket == bucket && index.Name == name);
+        if (expected is null || DynamoClientServices.RealClientIn(provider)?.KnownDirectory is not { } cluster) return null;
+        return IndexGeneration.Of(cluster.State, bucket, name).Declaration is { } actual ? expected.WhyRefused(actual) : null;
+    }
 
     private sealed class Check(Func<CancellationToken, Task<IndexStatus>> read, Func<string?>? whyRefused = null)
         : IHealthCheck

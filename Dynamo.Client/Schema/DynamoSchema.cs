@@ -77,20 +77,10 @@ public static class DynamoSchema
     public static Task<IReadOnlyList<BucketDifference>> SetUpDynamoBucketsAsync(
         this IServiceProvider services, CancellationToken cancellation = default)
     {
-        var client = RealClientIn(services)
+        var client = DynamoClientServices.RealClientIn(services)
             ?? throw new InvalidOperationException("no DynamoClient is registered: call services.AddDynamoClient");
         return new SchemaSetUp(client, LoggerIn(services), cancellation)
             .RunAsync([.. services.GetServices<DeclaredBucket>()]);
-    }
-
-    /// <returns>Why the injected typed bucket refuses lookups in the index; null: no such reason is known.</returns>
-    internal static string? WhyLookupsAreRefused(IServiceProvider provider, string bucket, string name)
-    {
-        var declared = provider.GetServices<DeclaredBucket>().FirstOrDefault(other => other.Name == bucket);
-        if (declared?.ValueType is null || !declared.Needs.Indexes.TryGetValue(name, out var needed)) return null;
-        if (RealClientIn(provider)?.KnownDirectory is not { } cluster) return null;
-        if (IndexGeneration.Of(cluster.State, bucket, name).Declaration is not { } actual) return null;
-        return new ExpectedIndex(bucket, name, needed, declared.StoredNames).WhyRefused(actual);
     }
 
     private static void Declare(
@@ -105,10 +95,13 @@ public static class DynamoSchema
         if (declared.Exists(bucket => bucket.Name == name))
             throw new ArgumentException($"bucket {name} is declared twice", nameof(name));
         services.AddSingleton(new DeclaredBucket(name, needs, valueType, storedNames));
+        foreach (var (index, declaration) in needs.Indexes.Where(_ => valueType is not null))
+            services.AddSingleton(new ExpectedIndex(name, index, declaration, storedNames));
         if (declared.Count > 0) return;
         services.AddSingleton(provider =>
             new SchemaCheck(
-                [.. provider.GetServices<DeclaredBucket>()], () => RealClientIn(provider), LoggerIn(provider)));
+                [.. provider.GetServices<DeclaredBucket>()], () => DynamoClientServices.RealClientIn(provider),
+                LoggerIn(provider)));
         services.AddHostedService(provider => provider.GetRequiredService<SchemaCheck>());
         services.AddHealthChecks().AddCheck<SchemaCheck>(HealthCheckName);
     }
@@ -139,9 +132,6 @@ public static class DynamoSchema
                 $"the buckets {string.Join(", ", names)} all hold {typeof(T).Name}: "
                 + $"choose one by [FromKeyedServices(\"{names[0]}\")]");
     }
-
-    private static DynamoClient? RealClientIn(IServiceProvider provider) =>
-        provider.GetService<DynamoClient>() ?? provider.GetService<IDynamoClient>() as DynamoClient;
 
     private static ILogger LoggerIn(IServiceProvider provider) =>
         (provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Dynamo.Client.Schema");
