@@ -86,7 +86,7 @@ internal sealed class LinearizableRequests(RequestContext context)
     {
         context.Replicas.Steps.NoteLateBatches(context.Now);
         foreach (var runner in _running.Where(runner => context.Now >= runner.DueAt).ToArray()) runner.TimePassed();
-        foreach (var turn in _lent.FindAll(turn => turn.IsOver(context.Now, context.View))) GiveUp(turn);
+        foreach (var turn in _lent.Where(turn => turn.IsOver(context.Now, context.View))) GiveUp(turn);
         foreach (var queue in _turns.Values) RefuseLate(queue);
     }
 
@@ -117,6 +117,12 @@ internal sealed class LinearizableRequests(RequestContext context)
         if (request is GetRequest { IsForwarded: false })
         {
             Run(call, operation, hasTurn: false, mayDetour: false);
+            return;
+        }
+        // On slow disks the peer's proposal looks abandoned here. The next primary knows better, and starts no rival round.
+        if (request is AdoptRequest { IsForwarded: true, Set.IsEmpty: true } && _lent.Exists(turn => turn.Key == request.Key))
+        {
+            Refuse(call, $"node {context.View.Self} has passed a request for the key on");
             return;
         }
         var route = ElectorateOf(request.Key).Route(context.View);
@@ -224,6 +230,7 @@ internal sealed class LinearizableRequests(RequestContext context)
         context.Asks.Await(call, Relay.StartAsync(context, call, faster), (reply, failure) =>
         {
             context.Admission.EndDelegation(call);
+            _lent.Remove(turn);
             GiveUp(turn);
             // This node sends no steps meanwhile, so nothing else would show that the peers are as slow as it is.
             foreach (var peer in faster) context.Stores.NoteRound(peer, context.Now - began);
@@ -236,7 +243,9 @@ internal sealed class LinearizableRequests(RequestContext context)
     // Only once: afterwards the turn is another request's, and a node must never run two rounds of a key.
     private void GiveUp(LentTurn turn)
     {
-        if (_lent.Remove(turn)) _freed.Enqueue(turn.Key);
+        if (turn.IsGivenUp) return;
+        turn.IsGivenUp = true;
+        _freed.Enqueue(turn.Key);
     }
 
     private void PassOn(ClientCall call, bool hadTurn)
@@ -292,6 +301,8 @@ internal sealed class LinearizableRequests(RequestContext context)
     private sealed class LentTurn(StorageKey key, NodeId peer, TimeSpan until)
     {
         public StorageKey Key => key;
+
+        public bool IsGivenUp { get; set; }
 
         public bool IsOver(TimeSpan now, ClusterView view) => now >= until || !view.IsHealthy(peer);
     }
