@@ -38,6 +38,8 @@ public sealed class SwitchTests
         stage.Pass(8);
         Assert.Contains(Enumerable.Range(0, 4), _ => stage.Await(
             stage.Client.TryPutAsync(KeyOf("ann"), Bytes("1"), DynamoContext.None)).IsDone);
+        // The coordinator gives up on the third copy, which a primary would otherwise get as it starts.
+        stage.Pass(6);
         foreach (var node in primaries) stage.Cluster.Start(node);
         stage.Pass(8);
         Assert.All(stage.RecordsOf("ann"), record => Assert.True(record.IsEmpty));
