@@ -28,7 +28,12 @@ public sealed class StopTests : IDisposable
     public async Task A_node_on_the_stock_transport_tells_no_client_that_has_gone()
     {
         var stock = Path.Combine(TutorialTests.RootOf(), "hocon", "stock-akka.conf");
-        await _node.StartAsync($"include \"{stock}\"\nakka.loglevel = DEBUG\nakka.remote.log-sent-messages = on");
+        await _node.StartAsync($"""
+            include "{stock}"
+            akka.loglevel = DEBUG
+            akka.remote.log-sent-messages = on
+            akka.remote.log-remote-lifecycle-events = on
+            """);
         await using var staying = await _node.ConnectAsync();
         await using (var leaving = await _node.ConnectAsync()) await leaving.OverwriteAsync("cart", "apple"u8.ToArray());
         await _node.AwaitLineAsync("Disassociated [");
