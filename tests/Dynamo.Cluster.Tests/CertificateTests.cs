@@ -54,7 +54,7 @@ public sealed partial class CertificateTests : IDisposable
             printf '[ca]\ndefault_ca=ca\ndatabase=index.txt\ndefault_md=sha256\n' > ca.cnf && touch index.txt
             openssl ca -config ca.cnf -cert authority.pem -keyfile authority.key -revoke old.pem
             openssl ca -config ca.cnf -cert authority.pem -keyfile authority.key -gencrl -crldays 9 -out revoked.pem
-            rm index.txt
+            rm index.txt && touch tokens
             dynamo credentials issue node n1 --host n1.example.org --folder .
             dynamo credentials renew shop --folder .
             dynamo credentials revoke shop --folder .
