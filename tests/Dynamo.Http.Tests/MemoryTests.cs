@@ -175,10 +175,16 @@ public sealed class MemoryTests : IAsyncLifetime, IDisposable
         return new StreamReader(socket.GetStream());
     }
 
-    // Passes the node's bytes on only while the semaphore is free.
+    // A client may dial twice, and a node of another test may still dial a port that the relay has since got.
     private async Task RelayAsync(SemaphoreSlim reading)
     {
-        using var client = await _relay.AcceptTcpClientAsync();
+        while (true) _ = RelayAsync(await _relay.AcceptTcpClientAsync(), reading);
+    }
+
+    // Passes the node's bytes on only while the semaphore is free.
+    private async Task RelayAsync(TcpClient accepted, SemaphoreSlim reading)
+    {
+        using var client = accepted;
         using var node = new TcpClient { ReceiveBufferSize = 64 << 10 };
         await node.ConnectAsync(IPAddress.Loopback, _port);
         _ = client.GetStream().CopyToAsync(node.GetStream());
