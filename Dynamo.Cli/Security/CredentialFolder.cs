@@ -24,14 +24,15 @@ internal sealed class CredentialFolder : IDisposable
             throw new UsageException($"there is no folder '{path}': run 'dynamo credentials init', or give --folder");
         Root = path;
         if (isReadOnly) return;
-        CheckOriginals();
+        _lock = Lock();
         try
         {
-            _lock = new FileStream(At(".lock").Path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+            CheckOriginals();
         }
-        catch (IOException e)
+        catch
         {
-            throw new FailedException($"cannot lock {path}, so nothing was changed: {e.Message}", e);
+            _lock.Dispose();
+            throw;
         }
     }
 
@@ -102,6 +103,18 @@ internal sealed class CredentialFolder : IDisposable
     private static IEnumerable<PrivateFile> FilesIn(string holders, string name) =>
         from holder in Directory.Exists(holders) ? Directory.GetDirectories(holders) : []
         select new PrivateFile(Path.Combine(holder, name));
+
+    private FileStream Lock()
+    {
+        try
+        {
+            return new FileStream(At(".lock").Path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        }
+        catch (IOException e)
+        {
+            throw new FailedException($"cannot lock {Root}, so nothing was changed: {e.Message}", e);
+        }
+    }
 
     // The originals will replace the nodes' files, so none may be lost or invalid, or undo a revocation.
     private void CheckOriginals()

@@ -10,8 +10,9 @@ namespace Dynamo.Cli.Security;
 internal static partial class CredentialText
 {
     public const string DefaultNodePath = "/etc/dynamo/tls";
+    private const string NodePkcs12Name = "node.p12";
 
-    public static string Pkcs12NameOf(Holder holder) => holder.IsNode ? "node.p12" : "client.p12";
+    public static string Pkcs12NameOf(Holder holder) => holder.IsNode ? NodePkcs12Name : "client.p12";
 
     /// <exception cref="UsageException">The file is not one line of text.</exception>
     public static string SecretIn(FileContent file)
@@ -36,20 +37,20 @@ internal static partial class CredentialText
             akka.remote.dot-netty.tcp {
               enable-ssl = on
               ssl {
-                certificate.path = {{At("node.p12")}}
+                certificate.path = {{At(NodePkcs12Name)}}
                 require-mutual-authentication = on
                 authorities = {{At(CredentialFolder.AuthorityName)}}
                 revoked = {{At(CredentialFolder.RevokedName)}}
               }
             }
             dynamo.http {
-              certificate.path = {{At("node.p12")}}
+              certificate.path = {{At(NodePkcs12Name)}}
               tokens = {{At(CredentialFolder.TokensName)}}
             }
 
             """;
 
-        string At(string name) => Quote($"{nodePath.TrimEnd('/', '\\')}/{name}");
+        string At(string name) => QuotePath(nodePath, name);
     }
 
     /// <returns>The path that <see cref="NodeSettings"/> was given. Null: the text does not tell.</returns>
@@ -61,8 +62,7 @@ internal static partial class CredentialText
         return path.RootElement.GetString();
     }
 
-    public static string Include(string nodePath) =>
-        $"include {Quote($"{nodePath.TrimEnd('/', '\\')}/{CredentialFolder.SettingsName}")}";
+    public static string Include(string nodePath) => $"include {QuotePath(nodePath, CredentialFolder.SettingsName)}";
 
     /// <summary>A client's variables for the shell, and its settings in JSON.</summary>
     public static string ClientSettings(string certificate, string authorities, bool isPowerShell)
@@ -79,6 +79,8 @@ internal static partial class CredentialText
             ? $"$env:{name} = '{PowerShellQuote().Replace(value, "$0$0")}'"
             : $"export {name}='{value.Replace("'", @"'\''", StringComparison.Ordinal)}'";
     }
+
+    private static string QuotePath(string folder, string name) => Quote($"{folder.TrimEnd('/', '\\')}/{name}");
 
     // A string in JSON is also one in HOCON, where it has no substitutions.
     private static string Quote(string text) => $"\"{JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(text)}\"";
