@@ -151,7 +151,8 @@ internal sealed class KeptIndex : IndexHost
     {
         if (IsDue(ref _logsValueAt))
             _log.Warning(
-                "index {0} cannot read a value: {1}; 'dynamo find --unreadable' lists the keys", _definition, reason);
+                "index {0} cannot read a value: {1}; 'dynamo find INDEX --bucket BUCKET --unreadable' lists the keys",
+                _definition, reason);
     }
 
     public static async Task UntilStoppedAsync(Task work)

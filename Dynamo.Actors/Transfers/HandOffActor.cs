@@ -86,7 +86,9 @@ public sealed class HandOffActor : BackgroundJob
             case HandOffEffect.Prove prove: Prove(prove); break;
             case HandOffEffect.Drop drop: Await(_holdings.DropAsync(drop.Records), () => OnDropped(null), OnDropped); break;
             case HandOffEffect.TellHandedOff told:
-                Log.Info("partition {0} is handed off: all owners have its {1} keys, and the copy here is dropped", told.Partition, told.Keys);
+                Log.Info(
+                    "partition {0} is handed off: all owners have its keys ({1}), and the copy here is dropped",
+                    told.Partition, told.Keys);
                 break;
             case HandOffEffect.TellAllHandedOff: Context.Parent.Tell(HandedAllOff.Instance); break;
             case HandOffEffect.TellBucketMoved moved: Context.Parent.Tell(new BucketMoved(moved.Bucket, moved.Move)); break;

@@ -18,7 +18,7 @@ internal sealed class TokenList
 
     public static byte[] HashOf(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
 
-    /// <exception cref="FormatException">A line is none; the message names its number and what is wanted.</exception>
+    /// <exception cref="FormatException">A line is malformed. The message names its number and the cause.</exception>
     public static TokenList Parse(IEnumerable<string> lines)
     {
         var all = new List<AccessToken>();
