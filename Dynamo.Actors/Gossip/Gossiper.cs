@@ -48,6 +48,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private readonly Refusals _refusals;
     private readonly MismatchWatch _mismatches;
     private readonly OwnStore _store;
+    private readonly ForeignPeers _foreign;
     private readonly Reconciler[] _reconcilers;
     private readonly RollCaller _rollCalls;
     private readonly StoreFence _fence = StoreFence.Of(Context.System);
@@ -60,7 +61,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private ClusterView _view;
     private ulong _hash;
     private Opinions _published = Opinions.None;
-    private Dispute _publishedDispute = Dispute.None;
+    private HistoryCount _publishedHistories = HistoryCount.None;
 
     public Gossiper(
         DynamoSettings settings, Member self, IStorageEngine engine, Random random, PeerTraffic traffic, ImmutableArray<IActorRef> listeners)
@@ -71,6 +72,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _listeners = listeners;
         _warnings = new WarningBoard(all => Context.Parent.Tell(new NodeWarnings(all)));
         _store = new OwnStore(this, self.Id, settings, engine, _warnings, Context);
+        _foreign = new ForeignPeers(this, _store, _warnings, _log);
         var saved = _store.Lifecycle.Saved;
         var past = saved.Members.GetValueOrDefault(self.Id);
         _self = past is null ? self : self.After(past);
@@ -115,6 +117,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     long IGossipNode.NowMs => _detection.NowMs;
 
+    bool IGossipNode.IsOutvoted => _store.IsOutvoted;
+
     private Origin Origin => new(
         _settings.Cluster.Name, _self.Id, _self.Incarnation, (int)_levels.Announced(_view.State),
         _seal.Of(_settings.Cluster.Name, _self.Id, _self.Incarnation));
@@ -122,6 +126,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private ulong GossipHash => _hash ^ _view.State.Entries.Hash;
 
     private static long WallMs => Context.System.Scheduler.Now.ToUnixTimeMilliseconds();
+
+    private NodeAddress? SenderAddress => PeerAdmission.AddressOf(Sender);
 
     private bool IsStoreOld => _store.Lifecycle.IsOld;
 
@@ -213,7 +219,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     {
         if (!_admission.LetIn(gossip, Sender)) return;
         // A peer of another history cannot confirm that this node is a member.
-        if (gossip is not GossipDelta { Difference: var theirs } || !_store.IsDisputed(theirs)) _life.Hear(gossip);
+        var isRefused = gossip is GossipDelta { Difference: var theirs } && _store.Refuses(gossip.From.Node, theirs);
+        if (!isRefused) _life.Hear(gossip);
         if (gossip.From.Node != _self.Id) Change(_levels.Heard(gossip.From, _view.State));
         _detection.Hear(gossip, Sender);
         switch (gossip)
@@ -221,7 +228,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case Pong pong: _reach.Answered(pong.From.Node, pong.Number); break;
             case GossipSyn syn: OnSyn(syn); break;
             case GossipAck ack:
-                _store.Agrees(ack.From.Node);
+                _store.Agrees(ack.From.Node, SenderAddress);
                 OnAnswer(ack.From, ack.Suspicions, ack.Clock);
                 break;
             case GossipMarks marks: OnMarks(marks); break;
@@ -271,6 +278,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _life.On(new LifeEvent.RoundBegan());
         _mismatches.RoundBegan();
         _store.RoundBegan();
+        _foreign.RoundBegan();
         if (_life.IsServing) Change(_levels.Count(_view));
         if (_life.IsServing) _rollCalls.Step();
         if (_life.IsServing) _store.Step();
@@ -299,7 +307,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         Change(Rebalancing.Apply(_view, _settings.Bucket));
     }
 
-    private GossipSyn Syn() => new(Origin, GossipHash, ToTell(), _agreed, _clocks.NowMs);
+    private GossipSyn Syn() => new(Origin, GossipHash, ToTell(), _agreed.Add(_store.HistorySetting), _clocks.NowMs);
 
     private ImmutableArray<Suspicion> ToTell() => _detection.Opinions.ToTell(_settings.Gossip.MaxMessageBytes / 4, _random);
 
@@ -307,14 +315,13 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     {
         _clocks.Heard(syn);
         _detection.Hear(syn.Suspicions, Sender);
-        if (!_life.IsServing)
-        {
-            // An answer would be taken for that of a member that serves.
-            if (_life.AskedBy(syn.From.Node)) Sender.Tell(Syn());
-            return;
-        }
+        _store.HearSyn(syn, SenderAddress, hasEqualState: syn.Hash == GossipHash);
+        var owesSyn = _foreign.HeardSyn(syn.From.Node);
+        if (!_life.IsServing) owesSyn |= _life.AskedBy(syn.From.Node);
+        if (owesSyn) Sender.Tell(Syn());
+        // An answer would be taken for that of a member that serves.
+        if (!_life.IsServing) return;
         var marks = _exchange.Answer(syn.Hash, _view.Gossiped, GossipHash);
-        if (marks is null) _store.Agrees(syn.From.Node);
         var clock = _clocks.Answer(syn);
         Sender.Tell(marks is null ? new GossipAck(Origin, ToTell(), clock) : new GossipMarks(Origin, marks, ToTell(), clock));
     }
@@ -342,7 +349,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         }
         if (delta.Difference.Members.GetValueOrDefault(_self.Id)?.Incarnation > _self.Incarnation)
             _store.On(new StoreEvent.FormerLifeMet());
-        if (_store.Merge(delta.From.Node, _names.WithoutNamesake(delta.Difference)) is not { } merged) return;
+        var difference = _names.WithoutNamesake(delta.Difference);
+        if (_store.Merge(delta.From.Node, SenderAddress, difference) is not { } merged) return;
         Change(merged);
         if (_life.IsServing && !IsStoreOld && !delta.Difference.Entries.IsEmpty) _rollCalls.Step();
     }
@@ -371,6 +379,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private void Adopt(ClusterState state)
     {
         (_self, state) = OwnMember.Adopt(_self, state, _founding);
+        if (_founding.HasFounded) _store.On(new StoreEvent.HistoryTaken());
         if (state.Level > _view.Level && !_view.Ring.IsNone) _log.Info("the feature level is now {0}", state.Level.Release());
         // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
         if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
@@ -480,10 +489,12 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void PublishOpinions()
     {
-        if (ReferenceEquals(_published, _detection.Opinions) && ReferenceEquals(_publishedDispute, _store.Dispute))
-            return;
-        (_published, _publishedDispute) = (_detection.Opinions, _store.Dispute);
-        var unreachable = _published.Unreachable().Union(_publishedDispute.RefusedMembers(_view.State));
+        var hasCounted = !ReferenceEquals(_publishedHistories, _store.Histories);
+        if (ReferenceEquals(_published, _detection.Opinions) && !hasCounted) return;
+        (_published, _publishedHistories) = (_detection.Opinions, _store.Histories);
+        if (hasCounted) _foreign.Report();
+        var refused = _publishedHistories.RefusedMembers(_view.State).Select(member => member.Id);
+        var unreachable = _published.Unreachable().Union(refused);
         if (unreachable.SetEquals(_view.Unreachable)) return;
         foreach (var back in _view.Unreachable.Except(unreachable).Where(n => !_view.State.IsGone(n)).Order()) _log.Info("node {0} is reachable again", back);
         _view = _view with { Unreachable = unreachable };

@@ -40,7 +40,7 @@ internal sealed class MismatchWatch(
         if (_mismatches.Admit(address, comparedSettings: gossip is GossipSyn or GossipAck or GossipMarks)) Publish();
     }
 
-    /// <summary>A node whose history most of its ring refuses is out of service too.</summary>
+    /// <summary>A node that another history has outvoted is out of service too.</summary>
     public void NoteOutvoted(bool isOutvoted)
     {
         if (isOutvoted == _isOutvoted) return;

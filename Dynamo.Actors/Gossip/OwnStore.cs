@@ -8,6 +8,7 @@ using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
+using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Gossip;
 
@@ -51,10 +52,15 @@ internal sealed class OwnStore
     /// <inheritdoc cref="RecoveryRounds.Awaited"/>
     public IEnumerable<Member> Awaited => _recovery.Awaited(_node.State, _node.IsUnreachable);
 
-    public Dispute Dispute => _recovery.Dispute;
+    public HistoryCount Histories => _recovery.Guard.Count;
 
-    /// <inheritdoc cref="Dispute.IsOutvoted"/>
-    public bool IsOutvoted => Dispute.IsOutvoted(_node.State);
+    /// <inheritdoc cref="HistoryCount.IsOutvoted"/>
+    public bool IsOutvoted => Histories.IsOutvoted(_node.State);
+
+    /// <summary>The entry that shows the store's history in a syn.</summary>
+    public AgreedSetting HistorySetting => History.ToSetting(Own.History);
+
+    private OwnHistory Own => _recovery.HistoryOf(_node.State, Lifecycle, _engine.Gaps);
 
     private StoreFacts Facts =>
         new(_engine.Store, _engine.Gaps, _engine.IsVolatile, _engine.IsCopy, _engine.SetAside > 0);
@@ -95,8 +101,16 @@ internal sealed class OwnStore
         return true;
     }
 
+    /// <param name="hasEqualState">The syn's hash is that of this node's state.</param>
+    public void HearSyn(GossipSyn syn, NodeAddress? address, bool hasEqualState)
+    {
+        if (hasEqualState && History.IsShownIn(syn.Settings)) On(new StoreEvent.HistoryTaken());
+        _recovery = _recovery with { Guard = _recovery.Guard.HearSyn(Own, syn.From.Node, address, syn.Settings) };
+        if (hasEqualState) Agrees(syn.From.Node, address);
+    }
+
     /// <inheritdoc cref="RecoveryRounds.Agrees"/>
-    public void Agrees(NodeId peer) => _recovery = _recovery.Agrees(peer);
+    public void Agrees(NodeId peer, NodeAddress? address) => _recovery = _recovery.Agrees(Own, peer, address);
 
     /// <inheritdoc cref="RecoveryRounds.Differs"/>
     public void Differs(NodeId peer) => _recovery = _recovery.Differs(peer);
@@ -112,28 +126,15 @@ internal sealed class OwnStore
     }
 
     /// <summary>Call in each round, also while the node does not serve.</summary>
-    public void RoundBegan()
-    {
-        _recovery = _recovery.RoundBegan();
-        NodeId[] refused = [.. _recovery.Dispute.Recovered.Where(peer => !_node.IsUnreachable(peer))];
-        Warn("recovery", refused.Length == 0 ? null : Dispute.Refusal(refused));
-        Warn("founder", SoleFounder.Warning(_founders, Lifecycle.Self, _node.State));
-        Warn("outvoted", IsOutvoted ? Dispute.Outvoted(Lifecycle.Self) : null);
-    }
+    public void RoundBegan() => _warnings.Report("founder", SoleFounder.Warning(_founders, Lifecycle.Self, _node.State), _log);
 
-    /// <inheritdoc cref="RecoveryRounds.EndsHistory"/>
-    public bool IsDisputed(ClusterState difference) => _recovery.EndsHistory(_node.State, Lifecycle, difference);
+    /// <inheritdoc cref="HistoryGuard.Refuses"/>
+    public bool Refuses(NodeId peer, ClusterState difference) => HistoryGuard.Refuses(Own, peer, difference);
 
     /// <returns>The state to adopt; null: the peer's difference is refused.</returns>
-    public ClusterState? Merge(NodeId peer, ClusterState difference)
+    public ClusterState? Merge(NodeId peer, NodeAddress? address, ClusterState difference)
     {
-        (_recovery, var merged) = _recovery.Merge(_node.State, Lifecycle, peer, difference, _node.IsUnreachable);
+        (_recovery, var merged) = _recovery.Merge(Own, peer, address, difference);
         return merged is null ? null : On(new StoreEvent.Merged(_node.State, difference.Header), merged);
-    }
-
-    private void Warn(string subject, string? text)
-    {
-        if (text is null) _warnings.Clear(subject);
-        else if (_warnings.Raise(subject, text, long.MaxValue)) _log.Warning("{0}", text);
     }
 }

@@ -10,11 +10,14 @@ namespace Dynamo.Actors.Gossip;
 internal sealed class PeerAdmission(
     IGossipNode node, Admission admission, LevelVotes levels, NameChecks names, Refusals refusals, MismatchWatch mismatches)
 {
+    /// <returns>Null: the actor is in this process, as in tests.</returns>
+    public static NodeAddress? AddressOf(IActorRef sender) =>
+        sender.Path.Address is { Host: { } host, Port: { } port } ? new NodeAddress(host, port) : null;
+
     /// <returns>False: the message is refused, or has been dealt with.</returns>
     public bool LetIn(IGossip gossip, IActorRef sender)
     {
-        // Actors of this process, as in tests, have no address.
-        NodeAddress? at = sender.Path.Address is { Host: { } host, Port: { } port } ? new NodeAddress(host, port) : null;
+        var at = AddressOf(sender);
         if (!IsAdmitted(gossip, gossip.From, at, sender) || IsTooOld(gossip, at, sender)) return false;
         if (at is { } address)
         {
@@ -37,6 +40,8 @@ internal sealed class PeerAdmission(
             refusal = admission.WhyNot(from, isAnswer: false, node.State);
         }
         if (refusal is not { } kind) return true;
+        // The peer may be a member in the history that has outvoted this node's.
+        if (kind == Refusal.Gone && node.IsOutvoted) return false;
         NodeMetrics.GossipRefused.Add(kind);
         if (at is { } peer) mismatches.Refused(from.Node, peer, kind);
         if (gossip is GossipSyn) Refuse(kind, from, at, refusals.ReasonOf(kind, from, at, node.Self, node.State), sender);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Event;
 
 namespace Dynamo.Actors.Gossip;
 
@@ -23,6 +24,13 @@ internal sealed class WarningBoard(Action<ImmutableArray<string>>? changed = nul
         if (isKnown && known.Text == text) return false;
         Publish();
         return true;
+    }
+
+    /// <summary>Keeps a warning up for as long as there is a text, and logs each new text.</summary>
+    public void Report(string subject, string? text, ILoggingAdapter log)
+    {
+        if (text is null) Clear(subject);
+        else if (Raise(subject, text, long.MaxValue)) log.Warning("{0}", text);
     }
 
     public string? Find(string subject) => _current.GetValueOrDefault(subject).Text;

@@ -202,7 +202,10 @@ internal static class LocalStart
     {
         var statuses = await StatusesAsync(admin, nodes, AskLimit);
         var silent = nodes.Where((_, i) => statuses[i] is null).Select(n => $"node {n.Name} (process {n.ProcessId})").ToArray();
-        return silent.Length > 0 ? $"{string.Join(" and ", silent)} did not answer" : "the nodes did not agree on the ring";
+        if (silent.Length > 0) return $"{string.Join(" and ", silent)} did not answer";
+        var outvoted = nodes.Where((_, i) => Readiness.IsOutvoted(statuses[i]!)).Select(n => $"node {n.Name}").ToArray();
+        if (outvoted.Length == 0) return "the nodes did not agree on the ring";
+        return $"{string.Join(" and ", outvoted)}, on the other side of a recovery, did not rejoin";
     }
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;

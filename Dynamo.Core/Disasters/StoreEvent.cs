@@ -21,6 +21,9 @@ internal abstract record StoreEvent
     /// <summary>A peer knows an earlier life of this node.</summary>
     public sealed record FormerLifeMet : StoreEvent;
 
+    /// <summary>The node has founded a ring, or has the same state as a peer that shows a history.</summary>
+    public sealed record HistoryTaken : StoreEvent;
+
     /// <summary>Comes with the merge of the node's own state and a peer's difference.</summary>
     /// <param name="PeerHeader">Blank if the difference has none.</param>
     public sealed record Merged(ClusterState Own, ClusterHeader PeerHeader) : StoreEvent;

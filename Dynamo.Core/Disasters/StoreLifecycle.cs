@@ -1,5 +1,4 @@
 using Dynamo.Core.Links;
-using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
@@ -37,6 +36,9 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     // A store that was undecided has learned that another store has run in the node's name.
     private bool HasPredecessor { get; init; }
 
+    // The store was opened empty, or before the end of its refill, and has taken no peer's history since.
+    private bool IsBlank { get; init; }
+
     private int EmptyRoundsLeft { get; init; }
 
     private bool HasMerged { get; init; }
@@ -69,6 +71,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         {
             IsDurable = !facts.IsVolatile,
             WasUndecided = facts.Gaps.IsUndecided,
+            IsBlank = facts.Gaps.IsUndecided || PossibleLoss.IsReplaced(saved, self),
             OwesCopyMark = facts.IsCopy && saved.Links.PeersOf(site).Any(),
             OwesClaim = !ClaimsOf(saved).Contains(self.Name),
             IsFlaggedReplaced = PossibleLoss.IsReplaced(saved, self),
@@ -84,6 +87,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
             IsFreshCopy ? RollCalls.Forget(state) : state,
             facts.IsCopy ? StoreEffect.SaveAnswers : StoreEffect.None),
         StoreEvent.FormerLifeMet => new(this with { HasPredecessor = true }, state),
+        StoreEvent.HistoryTaken => new(this with { IsBlank = false }, state),
         StoreEvent.Merged merge => Compare(merge, state, facts, wallMs),
         StoreEvent.Proposed proposed => Judge(proposed.Own, state),
         StoreEvent.Adopting => CorrectFlags(AnnounceCopy(Decide(state, facts), wallMs), facts),
@@ -105,9 +109,15 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     /// </summary>
     public bool TakesRollCalls(StoreGaps gaps) => !gaps.IsUndecided && !IsWritingRollback;
 
-    /// <summary>Whether a peer's difference is of a recovery to which this store is old.</summary>
-    public bool IsEndedBy(ClusterState own, ClusterState difference) =>
-        StampToJudge(own) is { } stamp && new RollCalls(difference).HasEndedHistoryOf(stamp);
+    /// <summary>
+    /// Whether the store has a <see cref="History"/> to defend. An unstaged joiner has none. Neither has an empty store
+    /// or a marked copy at first, because its founding id may be that of any history.
+    /// </summary>
+    public bool HasHistory(ClusterState state)
+    {
+        if (!state.Holders.Any(member => member.Id == Self)) return false;
+        return new RollCalls(state).Stamp.Call > 0 || !(IsBlank || IsFreshCopy);
+    }
 
     /// <summary>Whether the store is a copy that no running cluster has told its roll calls.</summary>
     public bool LacksRollCalls(ClusterState state) =>
@@ -192,13 +202,8 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     private bool IsSuperseded(ClusterState own, ClusterState merged) => !Saved.Ring.To.IsNone
         && merged.Entries[EntryTag.StoreReplaced, Self.Name].Follows(own.Entries[EntryTag.StoreReplaced, Self.Name]);
 
-    private StoreStep Judge(ClusterState own, ClusterState proposed)
-    {
-        if (!HasMissedCalls(own, proposed)) return new(this, proposed);
-        if (new RollCalls(proposed).PredatesRestore(new RollCalls(own).Stamp))
-            proposed = OnlyCopies.PredateRestore(proposed, Self);
-        return new(this with { IsOld = true }, proposed, StoreEffect.SetAside);
-    }
+    private StoreStep Judge(ClusterState own, ClusterState proposed) =>
+        HasMissedCalls(own, proposed) ? new(this with { IsOld = true }, proposed, StoreEffect.SetAside) : new(this, proposed);
 
     private bool HasMissedCalls(ClusterState own, ClusterState other) =>
         StampToJudge(own) is { } stamp && new RollCalls(other).IsOld(stamp);
@@ -208,13 +213,14 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     {
         if (Answers.IsTrusted) return null;
         var stamp = new RollCalls(own).Stamp;
+        if (WasUndecided && IsBlank && stamp.Call == 0) return null;
         // A new store has no founding id yet, like a cluster that was founded before 0.6.0.
         return stamp == default && !Saved.Members.ContainsKey(Self) ? null : stamp;
     }
 
     // ---- what the cluster is told
 
-    // These flags decide whether the store counts in a dispute, so they must be true in every state that the node
+    // These flags decide whether the store counts for its history, so they must be true in every state that the node
     // sends. A merge can bring those of the node's other stores, and a node that does not serve makes no report.
     private static StoreStep CorrectFlags(StoreStep step, StoreFacts facts)
     {

@@ -14,7 +14,7 @@ internal static class OnlyCopies
     public static int UpToN(ClusterState state, NodeId self, BucketOptions defaults, Completeness own)
     {
         if (state.Level < FeatureLevel.V090) return 0;
-        // The disk has the writes since the backup, although no node of the restored cluster has seen a loss.
+        // Releases up to 0.12.0 set aside a disk from before a restore, which has the writes since the backup.
         if (state.Entries[EntryTag.PredatesRestore, self.Name].IsOn) return QuorumRules.MaxN;
         // Until a refill has ended, it is open whether the other replicas are complete.
         if (PossibleLoss.IsSuspected(state, defaults) || own.Awaited.Any()) return QuorumRules.MaxN;
@@ -33,10 +33,6 @@ internal static class OnlyCopies
         if (!hasSetAside) entries = entries.WithFlag(EntryTag.PredatesRestore, node.Name, isOn: false);
         return entries == state.Entries ? state : state.With(entries);
     }
-
-    /// <summary>Records that the records which the node is about to set aside are from before a restore.</summary>
-    public static ClusterState PredateRestore(ClusterState state, NodeId node) =>
-        state.With(state.Entries.WithFlag(EntryTag.PredatesRestore, node.Name, isOn: true));
 
     public static string Refusal(NodeId node) =>
         $"the set-aside records of node {node} may be the only copy of acknowledged writes: {Remedy(node)}";

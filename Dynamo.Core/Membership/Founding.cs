@@ -21,6 +21,9 @@ public sealed class Founding(ImmutableArray<NodeId> founders, int partitions, in
     internal Func<ClusterState, FeatureLevel?> LevelOf { get; init; } =
         state => state.Header.Level ?? (FeatureLevel)NodeProtocol.Current;
 
+    /// <summary>This process has made a first ring, and has not merely received one.</summary>
+    internal bool HasFounded { get; private set; }
+
     public void RoundBegan() => _rounds++;
 
     /// <returns>The state with the first ring, if it is time for this node to make one.</returns>
@@ -29,6 +32,7 @@ public sealed class Founding(ImmutableArray<NodeId> founders, int partitions, in
         if (!state.Ring.Serving.IsNone || !founders.Contains(self)) return state;
         var level = LevelOf(state);
         if (_rounds < RoundsToWait && (level is null || !HasMetAll(state))) return state;
+        HasFounded = true;
         return state.With(new ClusterHeader(level, Id)).With(FirstRing(state));
     }
 

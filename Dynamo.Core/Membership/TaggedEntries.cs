@@ -73,7 +73,7 @@ internal enum EntryTag
     /// <summary>Without a name, a flag: see <see cref="Planning.Overtaking.NeedsFollowUp"/>.</summary>
     FollowUpPlan = 27,
 
-    /// <summary>By node, a flag: its set-aside records are from before a restore. See <see cref="Losses.OnlyCopies"/>.</summary>
+    /// <summary>By node, a flag that only older releases set: its set-aside records are from before a restore.</summary>
     PredatesRestore = 28,
 
     /// <summary>By name that the cluster has had: see <see cref="Indexes.FormerNames"/>.</summary>

@@ -5,6 +5,11 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.Planning;
 
+/// <summary>The latest plan of a history.</summary>
+/// <param name="RingEpoch">Differs from the plan's epoch if a recovery has raised it since.</param>
+/// <param name="MayLose">Not all members know the plan yet, so a rival may still win.</param>
+internal readonly record struct LastPlan(long RingEpoch, (long Epoch, ulong PlanId) Id, bool MayLose);
+
 /// <summary>
 /// Orders the ring of a recovered cluster above the rings of the history that was lost (docs/decisions/disasters.md).
 /// The recovery raises the epoch to the time in milliseconds, and a ring with a lower epoch then gives no members either.
@@ -64,14 +69,21 @@ internal readonly record struct RingRecovery(long Epoch, (long Epoch, ulong Plan
         return Dismiss(state).With(entry).With(state.Ring.At(epoch));
     }
 
-    /// <summary>Whether adopting a peer's recovery would discard a plan that this node's history has carried out.</summary>
-    public static bool Undoes(ClusterState theirs, ClusterState state)
+    /// <returns>Null: the state has no ring that a recovery could discard.</returns>
+    public static LastPlan? LastPlanOf(ClusterState state)
     {
-        var (recovery, own, ring) = (Of(theirs), Of(state), state.Ring);
-        if (recovery.Epoch <= ring.Epoch || ring.To.IsNone || ring.IsProvisional) return false;
-        var plan = ring.Epoch == own.Epoch ? own.Base : (ring.Epoch, ring.PlanId);
-        if (plan == recovery.Base || plan.Epoch < recovery.Base.Epoch) return false;
-        var isRival = plan.Epoch == recovery.Base.Epoch + 1 && !ring.From.IsNone && !ring.IsKnownByAll;
+        var (own, ring) = (Of(state), state.Ring);
+        if (ring.To.IsNone || ring.IsProvisional) return null;
+        var id = ring.Epoch == own.Epoch ? own.Base : (ring.Epoch, ring.PlanId);
+        return new(ring.Epoch, id, MayLose: !ring.From.IsNone && !ring.IsKnownByAll);
+    }
+
+    /// <summary>Whether adopting this recovery would discard a plan that another history has carried out.</summary>
+    public bool Undoes(LastPlan? last)
+    {
+        if (last is not { } plan || Epoch <= plan.RingEpoch) return false;
+        if (plan.Id == Base || plan.Id.Epoch < Base.Epoch) return false;
+        var isRival = plan.Id.Epoch == Base.Epoch + 1 && plan.MayLose;
         return !isRival;
     }
 
@@ -91,7 +103,7 @@ internal readonly record struct RingRecovery(long Epoch, (long Epoch, ulong Plan
         return ((state with { Members = members }).With(theirs), difference);
     }
 
-    /// <summary>The difference that makes a node of a lost history adopt this one; null: there was no recovery.</summary>
+    /// <summary>The difference that makes a marked copy of a lost history adopt this one; null: there was no recovery.</summary>
     public static ClusterState? Proof(ClusterState state) => Of(state).Epoch == 0 ? null : ClusterState.Empty with
     {
         Header = state.Header,

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
@@ -6,13 +7,20 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.Tombstones;
 
+/// <summary>A founding of roll calls that a recovery has begun.</summary>
+/// <param name="Floor">A store that has missed the recovery may join it only if its founding id is at least this.</param>
+internal readonly record struct RecoveryFloor(long Founding, long Floor);
+
 /// <summary>
 /// The roll calls in a cluster's state (docs/decisions/roll-calls.md). A call is a number that each member saves and
 /// answers in its own time. A store that has missed calls which were answered in its name is old.
 /// </summary>
 internal sealed class RollCalls(ClusterState state)
 {
-    // The value of each call of a founding that a recovery began. That of a restore goes on with the stamp before it.
+    // A restore's value goes on with the stamp before it, and then with its floor, if it has one.
+    private const int FloorOffset = 1 + (2 * sizeof(ulong));
+
+    // The value of each call of a founding that a recovery began.
     private static readonly byte[] OfRecovery = [1];
 
     /// <summary>The latest call. When two foundings have met, the calls of the later one go on.</summary>
@@ -28,6 +36,22 @@ internal sealed class RollCalls(ClusterState state)
 
     /// <summary>The stamp before a restore, while members may still send it; otherwise null.</summary>
     public RollStamp? FormerStamp => Stamp.Call > RollStamp.MaxLag ? null : StampBeforeRestore(Stamp);
+
+    /// <summary>The recoveries that some stores may not join. From its third call on, a recovery may have reaped.</summary>
+    public ImmutableArray<RecoveryFloor> Floors
+    {
+        get
+        {
+            List<RecoveryFloor> floors = [];
+            foreach (var (call, _) in LatestCalls(state).Where(latest => latest.IsOfRecovery))
+            {
+                var floor = call.Call > RollStamp.MaxLag ? long.MaxValue : FloorOfRestore(call);
+                floors.RemoveAll(earlier => earlier.Floor <= floor);
+                if (floor > 0) floors.Add(new(call.Founding, floor));
+            }
+            return [.. floors];
+        }
+    }
 
     /// <summary>The members that have yet to answer the latest call.</summary>
     public IEnumerable<NodeId> Awaited => Members.Where(member => !HasAnswered(member));
@@ -60,15 +84,9 @@ internal sealed class RollCalls(ClusterState state)
     /// <summary>Whether any store of the node has answered a call of the latest founding.</summary>
     public bool HasAnsweredAny(NodeId node) => state.Entries[EntryTag.RollAnswer, NameOf(Stamp, node)].Version > 0;
 
-    /// <summary>Whether a store with this stamp may hold values whose tombstones are gone.</summary>
-    public bool IsOld(RollStamp store) => HasEndedHistoryOf(store) || LatestCalls(state).Any(latest =>
+    /// <summary>Whether a store with this stamp has missed so many calls that it may hold values whose tombstones are gone.</summary>
+    public bool IsOld(RollStamp store) => LatestCalls(state).Any(latest =>
         latest.Stamp.Founding == store.Founding && latest.Stamp.Call - store.Call > RollStamp.MaxLag);
-
-    /// <summary>
-    /// Whether a store is old because a recovery has followed its founding, and counts it as being at call 0.
-    /// </summary>
-    public bool HasEndedHistoryOf(RollStamp store) => LatestCalls(state).Any(latest =>
-        latest.IsOfRecovery && latest.Stamp.Founding > store.Founding && latest.Stamp.Call > RollStamp.MaxLag);
 
     public TaggedEntries Begin() => state.Entries.With(
         EntryTag.RollCall, NameOf(Stamp), state.Entries[EntryTag.RollCall, NameOf(Stamp)] with { Version = Stamp.Call + 1 });
@@ -88,12 +106,10 @@ internal sealed class RollCalls(ClusterState state)
         value.Byte(OfRecovery[0]);
         value.Fixed64((ulong)SentStamp.Founding);
         value.Fixed64((ulong)SentStamp.Call);
+        // A floor above the cluster's own id would shut out a member that is down.
+        if (minFounding <= state.Header.FoundingId) value.Fixed64((ulong)minFounding);
         return BeginFounding(Math.Max(nowMs, minFounding), value.ToArray());
     }
-
-    /// <summary>Whether a store belongs to a history that a restore has ended.</summary>
-    public bool PredatesRestore(RollStamp store) =>
-        LatestCalls(state).Any(latest => latest.Stamp.Founding > store.Founding && StampBeforeRestore(latest.Stamp) is not null);
 
     /// <param name="saved">The node has synced a state with this stamp.</param>
     public TaggedEntries Answer(NodeId node, RollStamp saved, Vouch? vouch = null) =>
@@ -122,9 +138,16 @@ internal sealed class RollCalls(ClusterState state)
     private RollStamp? StampBeforeRestore(RollStamp call)
     {
         var value = state.Entries[EntryTag.RollCall, NameOf(call)].Value;
-        if (value.Length < OfRecovery.Length + (2 * sizeof(ulong))) return null;
+        if (value.Length < FloorOffset) return null;
         var from = new ByteReader(value[OfRecovery.Length..]);
         return new((long)from.Fixed64(), (long)from.Fixed64());
+    }
+
+    // 0: the founding has none.
+    private long FloorOfRestore(RollStamp call)
+    {
+        var value = state.Entries[EntryTag.RollCall, NameOf(call)].Value;
+        return value.Length < FloorOffset + sizeof(ulong) ? 0 : (long)new ByteReader(value[FloorOffset..]).Fixed64();
     }
 
     // One for each founding, in their order.

@@ -13,6 +13,9 @@ public sealed class LedgerKey(Key key)
     /// </summary>
     public bool MayRevive { get; set; }
 
+    /// <summary>A disk of a recovery that the members cannot recognise has the value.</summary>
+    public bool IsOnStrayDisk { get; set; }
+
     /// <summary>The key's last copy was detached while no node that remained could tell.</summary>
     public bool IsLostUnseen { get; set; }
 
@@ -49,7 +52,9 @@ public sealed class DisasterLedger(Tally tally)
         {
             var (entry, isReadable, holders) = sighting;
             var revival = $"{entry.Key} is back{(sighting.IsDeleteSetAside ? ", and its delete is set aside" : "")}";
-            if (entry.IsDeleteAcknowledged == true)
+            if (entry is { IsDeleteAcknowledged: true, IsOnStrayDisk: true })
+                Demand(Rule.DeletedStaysDeleted, !isReadable, revival, Excuse.StrayDisk, isExcused: true);
+            else if (entry.IsDeleteAcknowledged == true)
                 Demand(Rule.DeletedStaysDeleted, !isReadable, revival, Excuse.OldCopy, entry.MayRevive);
             if (entry.IsDeleteAcknowledged is not null) continue;
             var isExplained = holders is [] ? entry.IsLossReported || ReportsLoss(status)

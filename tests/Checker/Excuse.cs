@@ -20,6 +20,7 @@ public enum Excuse
     LateConsumer,
     FeedTurnedOff,
     OldCopy,
+    StrayDisk,
     UnseenRollback,
     MissedLink,
     TooFewPrimaries,

@@ -44,10 +44,23 @@ public sealed class DisasterTests : IDisposable
         await ShellAsync("dynamo put since plum");
         await ReapAsync();
 
-        await RestartAsync("n3", "rm -r $data; mv original-$node $data");
+        var refused = await PasteAsync(RestartLines("n3", "rm -r $data; mv original-$node $data"));
+        Assert.Contains("node n3, on the other side of a recovery, did not rejoin", refused.Errors, StringComparison.Ordinal);
+        await AwaitAsync("dynamo admin status", "node n3 serves no requests", "dynamo admin salvage");
+        await RestartAsync("n3", Block("is-a-copy"));
+
+        await AwaitAsync("dynamo get late --r 3; dynamo get since", "pear\nplum\n");
+    }
+
+    [Fact]
+    public async Task Set_aside_records_are_counted_and_served_again()
+    {
+        await FoundAsync();
+        await SetOriginalsAsideAsync();
 
         await RestoreOnlyCopyAsync();
-        Assert.Equal("pear\nplum\n", await ShellAsync("dynamo get late; dynamo get since"));
+
+        Assert.Equal("pear\n", await ShellAsync("dynamo get late"));
     }
 
     [Fact]
@@ -72,13 +85,7 @@ public sealed class DisasterTests : IDisposable
         _dynamo.Program = Path.Combine(OldProgramsFactAttribute.Folder!, "dynamo");
         await FoundAsync();
         await ShellAsync("dynamo admin backup backups; dynamo put early fig --w 3; dynamo admin backup backups");
-        await RestartAsync("n1", "cp -a $data copy-$node");
-        await ShellAsync("dynamo put late pear --w 3");
-        await RestartAsync("n1 n2 n3", "mv $data original-$node; [ $node != n1 ] || mv copy-$node $data");
-        await FinishAsync();
-        await ReapAsync();
-        await RestartAsync("n2 n3", "rm -r $data; mv original-$node $data");
-        await AwaitAsync("dynamo admin status", "old-records n2", "old-records n3");
+        await SetOriginalsAsideAsync();
         _dynamo.Program = Programs.Cli;
 
         await RestartAsync("n1", "true");
@@ -93,6 +100,18 @@ public sealed class DisasterTests : IDisposable
 
     private static string Block(string part) => Blocks.Single(block => block.Contains(part, StringComparison.Ordinal))
         .Replace("/var/lib/dynamo/data", "$data", StringComparison.Ordinal).Replace("/mnt/", "", StringComparison.Ordinal);
+
+    // The cluster goes on from an unmarked snapshot of n1, so the only disks with a later write become old.
+    private async Task SetOriginalsAsideAsync()
+    {
+        await RestartAsync("n1", "cp -a $data copy-$node");
+        await ShellAsync("dynamo put late pear --w 3");
+        await RestartAsync("n1 n2 n3", "mv $data original-$node; [ $node != n1 ] || mv copy-$node $data");
+        await FinishAsync();
+        await ReapAsync();
+        await RestartAsync("n2 n3", "rm -r $data; mv original-$node $data");
+        await AwaitAsync("dynamo admin status", "old-records n2", "old-records n3");
+    }
 
     private async Task RestoreOnlyCopyAsync()
     {
@@ -123,12 +142,14 @@ public sealed class DisasterTests : IDisposable
         await AwaitAbsenceAsync("dynamo admin status || true", "accept-losses");
     }
 
-    private Task<string> RestartAsync(string nodes, string changeDisk) => ShellAsync($"""
+    private Task<string> RestartAsync(string nodes, string changeDisk) => ShellAsync(RestartLines(nodes, changeDisk));
+
+    private static string RestartLines(string nodes, string changeDisk) => $"""
         "$program" down
         for node in {nodes}; do data=.dynamo/data/$node; {changeDisk}
         done
         "$program" up --detach
-        """);
+        """;
 
     private Task AwaitAsync(string lines, params string[] texts) => Waiting.UntilAsync(
         async () => await PasteAsync(lines) is var said && texts.All((said.Output + said.Errors).Contains), Limit, texts[0]);

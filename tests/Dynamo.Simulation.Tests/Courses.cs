@@ -65,6 +65,9 @@ internal static class Courses
         ["FoundingsShareCalls"] = new(
             Rule.RecoveryHolds, Three with { Grace = TimeSpan.FromSeconds(4) },
             AbandonedRecovery.StrayIntoRunningCluster),
+        ["CopiesShowHistories"] = new(Rule.RecoveryHolds, StrayCourses.Nodes(3), HealthyProcedures.RejoinRecoveredCluster),
+        ["FloorsDropped"] = new(Rule.DeletedStaysDeleted, StrayCourses.Nodes(3), StrayCourses.StrayFromYoungRestore),
+        ["HistoriesHidden"] = new(Rule.NothingHidden, StrayCourses.Nodes(5), StrayCourses.WriteToStraysBesideDeadMember),
         ["BothPlansWin"] = new(Rule.Convergence, Five, CommitRivalPlans),
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
         ["ExpiriesCountAsWrites"] = new(Rule.RestoreHolds, MergeCourse.Options, MergeCourse.MergeSalvage),

@@ -48,7 +48,7 @@ public sealed class DisasterModelTests
     [Theory]
     [InlineData(Founding - 500)]
     [InlineData(Founding + 500)]
-    public void An_original_disk_never_condemns_a_recovery_and_is_old_before_the_recovery_reaps(long nowMs)
+    public void An_original_disk_never_condemns_a_recovery_and_is_foreign_before_the_recovery_reaps(long nowMs)
     {
         foreach (var (copy, original, since) in Forks())
         {
@@ -59,10 +59,11 @@ public sealed class DisasterModelTests
 
             Assert.Equal(running, met.Stamp);
             Assert.False(met.IsOld(running));
+            var isForeign = History.Of(recovered, Nodes[0]).Ends(History.Of(original, Nodes[1]));
             // A member may be behind the one that reaps.
             if (running.Call + RollStamp.MaxLag > AnswerLog.CallsToReap)
-                Assert.True(met.IsOld(returned) && !running.Matches(returned));
-            if (since == 0) Assert.False(met.IsOld(returned));
+                Assert.True(isForeign && !running.Matches(returned));
+            if (since == 0) Assert.False(isForeign);
         }
     }
 
@@ -94,72 +95,6 @@ public sealed class DisasterModelTests
 
         Assert.True(PossibleLoss.Stands(met));
         Assert.False(PossibleLoss.Stands(Boot(PossibleLoss.Accept(met), met)));
-    }
-
-    /// <summary>
-    /// Every interleaving of gossip, rounds and restarts, after c has started on a disk of an abandoned recovery.
-    /// </summary>
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void One_disk_of_an_abandoned_recovery_condemns_no_member_of_the_majority(bool wasRestore)
-    {
-        var live = After(Founded, calls: 1);
-        var stray = Abandoned(wasRestore);
-        ImmutableArray<ModelNode> start = [Running(Nodes[0], live), Running(Nodes[1], live), Running(Nodes[2], stray)];
-
-        Assert.DoesNotContain(ModelNode.Search(start, Meetings), world => world.Any(node => node.Store.IsOld));
-    }
-
-    /// <summary>The same, after b has also lost its disk.</summary>
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    [Trait("Level", "Gate")]
-    public void An_empty_store_gives_an_abandoned_recovery_no_majority(bool wasRestore)
-    {
-        var stray = Running(Nodes[2], Abandoned(wasRestore));
-        var empty = ModelNode.Boot(Nodes[1], ClusterState.Empty, ModelNode.Blank, rounds: 1).MeetFormerLife();
-        ImmutableArray<ModelNode> start = [Running(Nodes[0], After(Founded, calls: 1)), empty, stray];
-
-        Assert.DoesNotContain(ModelNode.Search(start, Meetings), world => world[0].Store.IsOld);
-    }
-
-    [Fact]
-    public void One_old_disk_among_recovered_members_becomes_old_and_condemns_none()
-    {
-        var (old, recovered) = (After(Founded, calls: 1), Abandoned(wasRestore: true));
-        ImmutableArray<ModelNode> start =
-            [Running(Nodes[0], old), Running(Nodes[1], recovered), Running(Nodes[2], recovered)];
-
-        Assert.All(ModelNode.Search(start, Meetings), world =>
-        {
-            Assert.DoesNotContain(world[1..], node => node.Store.IsOld);
-            Assert.True(world[1..].Aggregate(world[0], (node, peer) => node.Receive(peer.Id, peer.State)).Store.IsOld);
-        });
-    }
-
-    // A recovery that has run for long enough to make every earlier store old.
-    private static ClusterState Abandoned(bool wasRestore)
-    {
-        var empty = ModelNode.Founded(FeatureLevel.V090, Founding + 1, Nodes);
-        var copy = ModelNode.Boot(Nodes[2], Founded, ModelNode.MarkedCopy).Receive(Nodes[1], Founded);
-        var restored = empty.With(new RollCalls(empty).BeginRestore(Founding + 1, ModelNode.NowMs));
-        var begun = wasRestore ? restored : copy.BeginCall().State;
-        return After(begun, RollStamp.MaxLag);
-    }
-
-    private static ModelNode Running(NodeId id, ClusterState state) =>
-        ModelNode.Boot(id, state, ModelNode.Intact, rounds: 1);
-
-    private static IEnumerable<ImmutableArray<ModelNode>> Meetings(ImmutableArray<ModelNode> world)
-    {
-        foreach (var (i, node) in world.Index().Where(node => !node.Item.Store.IsOld))
-        {
-            yield return world.SetItem(i, node.Round());
-            yield return world.SetItem(i, node.Restart());
-            foreach (var peer in world.RemoveAt(i)) yield return world.SetItem(i, node.Receive(peer.Id, peer.State));
-        }
     }
 
     private static ClusterState Boot(ClusterState state, ClusterState saved) => Nodes.Aggregate(state, (all, node) =>

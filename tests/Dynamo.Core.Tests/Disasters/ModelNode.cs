@@ -26,6 +26,12 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
 
     public NodeId Id => Store.Self;
 
+    public HistoryCount Histories => Recovery.Guard.Count;
+
+    public bool Serves => !Histories.IsOutvoted(State);
+
+    public OwnHistory Own => Recovery.HistoryOf(State, Store, Facts.Gaps);
+
     /// <summary>All effects so far.</summary>
     public ImmutableList<StoreEffect> Effects { get; init; } = [];
 
@@ -35,12 +41,15 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     /// <summary>The state that an old store saves; null: the store is not old.</summary>
     public ClusterState? SetAsideWith { get; init; }
 
+    /// <summary>For a search that limits them.</summary>
+    public int Restarts { get; init; }
+
     /// <summary>What tells two nodes of a search apart.</summary>
     public object Key => (
         State.Entries.Hash, State.Ring.Epoch, Facts.Gaps.IsEmpty, Store.Answers.Last, Store.Answers.IsTrusted,
         Store with { Answers = AnswerLog.Empty, Saved = ClusterState.Empty }, Recovery.HasEnrolled,
-        Recovery.ServedRounds, string.Concat(Recovery.Met), string.Concat(Recovery.Dispute.Recovered),
-        string.Concat(Recovery.Dispute.Witnesses));
+        Recovery.ServedRounds, string.Concat(Recovery.Met), Histories.HasMetMajority, Restarts,
+        string.Concat(Histories.Shown.Select(peer => $"{peer.Key}{(int)peer.Value.Side}{peer.Value.Abstains}")));
 
     // Null: no write of a rollback has ended since the last report.
     private bool? HasWrittenRollback { get; init; }
@@ -60,7 +69,7 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
 
     public static ClusterState Founded(FeatureLevel level, long founding, params NodeId[] founders)
     {
-        var ring = RingVersion.Founding(HashRing.Founding(founders, 2, replicas: 3));
+        var ring = RingVersion.Founding(HashRing.Founding(founders, founders.Length > 3 ? 8 : 2, replicas: 3));
         var founded = ClusterState.Empty.With(new ClusterHeader(level, founding)).With(ring);
         return founders.Aggregate(founded, (state, node) => state.With(MemberOf(node)));
     }
@@ -102,11 +111,22 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
 
     public ModelNode MeetFormerLife() => On(new StoreEvent.FormerLifeMet()).On(new StoreEvent.Adopting());
 
+    public ModelNode HearSyn(ModelNode peer) => HearSyn(peer.Id, peer.State, [History.ToSetting(peer.Own.History)]);
+
+    public ModelNode HearSyn(NodeId peer, ClusterState theirs, ImmutableArray<AgreedSetting> settings)
+    {
+        var node = State.Equals(theirs) && History.IsShownIn(settings) ? On(new StoreEvent.HistoryTaken()) : this;
+        var guard = Recovery.Guard.HearSyn(node.Own, peer, MemberOf(peer).Address, settings);
+        return node with { Recovery = Recovery with { Guard = guard } };
+    }
+
+    public ModelNode Found(ClusterState founded) => On(new StoreEvent.HistoryTaken()).Change(founded);
+
     /// <summary>A whole exchange, in which this node gets the peer's state.</summary>
     public ModelNode Receive(NodeId peer, ClusterState difference)
     {
         if (Store.IsOld) return this;
-        var (recovery, merged) = Recovery.Differs(peer).Merge(State, Store, peer, difference, _ => false);
+        var (recovery, merged) = Recovery.Differs(peer).Merge(Own, peer, MemberOf(peer).Address, difference);
         var node = this with { Recovery = recovery };
         if (merged is null) return node;
         (node, merged) = node.On(new StoreEvent.Merged(State, difference.Header), merged);
@@ -124,7 +144,7 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     public ModelNode Round()
     {
         var node = On(new StoreEvent.Adopting()).On(new StoreEvent.RoundBegan());
-        var (recovery, state) = node.Recovery.RoundBegan().Step(node.State, node.Store, node.Facts.Gaps, NowMs);
+        var (recovery, state) = node.Recovery.Step(node.State, node.Store, node.Facts.Gaps, NowMs);
         return (node with { Recovery = recovery }).Change(state);
     }
 

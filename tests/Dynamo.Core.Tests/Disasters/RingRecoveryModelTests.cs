@@ -72,11 +72,11 @@ public sealed class RingRecoveryModelTests
         var rival = RingPlan.Of(staged, BucketOptions.Default, _ => true).Commit(staged, A, _ => true);
         var recovered = Recovered(Snapshot);
 
-        Assert.False(RingRecovery.Undoes(recovered, Snapshot));
-        Assert.False(RingRecovery.Undoes(recovered, rival));
-        Assert.False(RingRecovery.Undoes(Recovered(Snapshot, NowMs + 1), recovered));
-        Assert.True(RingRecovery.Undoes(recovered, Replaced(Snapshot, B, D)));
-        Assert.True(RingRecovery.Undoes(Recovered(Founded(A)), Replaced(Founded(A), A, D)));
+        Assert.False(Undoes(recovered, Snapshot));
+        Assert.False(Undoes(recovered, rival));
+        Assert.False(Undoes(Recovered(Snapshot, NowMs + 1), recovered));
+        Assert.True(Undoes(recovered, Replaced(Snapshot, B, D)));
+        Assert.True(Undoes(Recovered(Founded(A)), Replaced(Founded(A), A, D)));
     }
 
     [Fact]
@@ -86,6 +86,9 @@ public sealed class RingRecoveryModelTests
 
         Assert.Equal(first.Ring.Epoch + 1, Recovered(first, nowMs: 5).Ring.Epoch);
     }
+
+    private static bool Undoes(ClusterState theirs, ClusterState state) =>
+        RingRecovery.Of(theirs).Undoes(RingRecovery.LastPlanOf(state));
 
     private static ModelNode Boot(NodeId id, Disk disk)
     {

@@ -45,6 +45,7 @@ public sealed class StoreLifecycleTests
         ["linked"] => state.With(LinkState.Empty.With(ModelNode.Site, Linked).With("west", Linked)),
         ["calls", var count] => ModelNode.After(state, int.Parse(count)),
         ["restore"] => state.With(new RollCalls(state).BeginRestore(Founding + 1, ModelNode.NowMs)),
+        ["copies"] => state.With(new RollCalls(state).BeginRecovery(Founding, ModelNode.NowMs)),
         ["recover"] => RingRecovery.Advance(
             RingRecovery.Enrol(state, state.RingMembers, ModelNode.NowMs), state.RingMembers.First(), _ => true),
         ["founding", var id] => state with { Header = state.Header with { FoundingId = long.Parse(id) } },
@@ -72,7 +73,9 @@ public sealed class StoreLifecycleTests
         if (words is ["asks"])
             return Listed(_node.Recovery.Awaited(_node.State, _ => false).Select(member => $"{member.Id}"));
         if (words is ["avoids"])
-            return Listed(_node.Recovery.Dispute.RefusedMembers(_node.State).Select(member => $"{member}"));
+            return Listed(_node.Histories.RefusedMembers(_node.State).Select(member => $"{member.Id}"));
+        if (words is ["shows"]) return _node.Own.History is null ? "nothing" : "a history";
+        if (words is ["follows"]) return new RollCalls(_node.State).Stamp == new RollCalls(_cluster).Stamp ? "yes" : "no";
         if (words is ["says"]) return Listed(Statements());
         _node = After(_node with { Effects = [] }, words);
         return Listed(_node.Effects.Distinct().Select(effect => $"{effect}"));
@@ -84,13 +87,17 @@ public sealed class StoreLifecycleTests
         ["boot", "snapshot"] => Boot(_disk, ModelNode.Intact),
         ["boot", "copy"] => Boot(_disk, ModelNode.MarkedCopy),
         ["restart"] => node.Restart(),
-        ["found", .. var names] => node.Change(FoundedAlone(Nodes(names))),
+        ["found", .. var names] => node.Found(FoundedAlone(Nodes(names))),
         ["meet", var name] => node.Change(node.State.With(ModelNode.MemberOf(new(name)))),
         ["former-life"] => node.MeetFormerLife(),
         ["gossip"] => node.Receive(B, _cluster),
         ["gossip", var name] => node.Receive(new(name), _cluster),
         ["snapshot-gossip", var name] => node.Receive(new(name), _disk),
         ["empty-gossip", var name] => node.Receive(new(name), ClusterState.Empty),
+        ["syn", var name] => Syn(node, name, _cluster, History.Of(_cluster, new(name))),
+        ["snapshot-syn", var name] => Syn(node, name, _disk, History.Of(_disk, new(name))),
+        ["empty-syn", var name] => Syn(node, name, ClusterState.Empty, history: null),
+        ["older-syn", var name] => node.HearSyn(new(name), _cluster, []),
         ["rounds", var count] => Enumerable.Range(0, int.Parse(count)).Aggregate(node, (last, _) => last.Round()),
         ["report"] => node.Report(),
         ["begin-call"] => node.BeginCall(),
@@ -98,6 +105,9 @@ public sealed class StoreLifecycleTests
         ["refill"] => node.Refill(),
         _ => throw new FormatException(string.Join(' ', words)),
     };
+
+    private static ModelNode Syn(ModelNode node, string peer, ClusterState state, History? history) =>
+        node.HearSyn(new(peer), state, [History.ToSetting(history)]);
 
     private ModelNode Boot(ClusterState saved, StoreFacts facts) =>
         ModelNode.Boot(A, saved, facts with { IsVolatile = _isVolatile, HasSetAside = _hasSetAside });
@@ -115,9 +125,8 @@ public sealed class StoreLifecycleTests
         else if (!gaps.IsEmpty) yield return "refilling";
         if (store.IsEmpty(gaps)) yield return "empty";
         if (store.IsFreshCopy) yield return "fresh copy";
-        if (!_node.Recovery.Dispute.Recovered.IsEmpty)
-            yield return $"refusing {string.Join(' ', _node.Recovery.Dispute.Recovered)}";
-        if (_node.Recovery.Dispute.IsOutvoted(_node.State)) yield return "outvoted";
+        if (!_node.Histories.Foreign.IsEmpty) yield return $"refusing {string.Join(' ', _node.Histories.Foreign)}";
+        if (!_node.Serves) yield return "outvoted";
         if (store.IsOld) yield return "old";
         else if (!store.TakesRollCalls(gaps)) yield return "silent";
     }

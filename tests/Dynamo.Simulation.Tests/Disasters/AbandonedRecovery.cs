@@ -4,7 +4,6 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Tombstones;
-using Dynamo.Simulation.Tests.Known;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -26,7 +25,6 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
     private readonly Dictionary<SimNode, Action> _stopgapDisks = [];
     private readonly Dictionary<SimNode, Action> _detachedVolumes = [];
     private long _stopgapFounding;
-    private bool _isYoung;
 
     /// <summary>The members of the ring.</summary>
     public SimNode[] Members => _members;
@@ -65,7 +63,7 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
     }
 
     /// <param name="restores">The stopgap is a restore into empty nodes. Otherwise it is a start from copies.</param>
-    /// <param name="isYoung">The stopgap is given up before it can make a store old.</param>
+    /// <param name="isYoung">The stopgap is given up before its third roll call.</param>
     public void Run(bool restores, bool isYoung = false)
     {
         using var target = new MemoryTarget();
@@ -90,7 +88,6 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
         var minCall = isYoung ? 1 : RollStamp.MaxLag + 1;
         Serve(until: () => _members.Select(StampOf).All(stamp => stamp.Call >= minCall && stamp.Founding > founding));
         _stopgapFounding = StampOf(_members[0]).Founding;
-        _isYoung = _members.All(node => StampOf(node).Call <= RollStamp.MaxLag);
         Swap(all, node =>
         {
             _stopgapDisks[node] = node.Disk.Copy(isMarked: false);
@@ -104,7 +101,7 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
     {
         _detachedVolumes[node] = node.Disk.Copy(isMarked: false);
         _stopgapDisks[node]();
-        if (_isYoung) cluster.Hazards.Add(Hazard.YoungRecovery);
+        cluster.World.HasStrayDisks = true;
         cluster.World.Note($"disk of {node.Id}: from the stopgap");
     });
 
@@ -143,6 +140,9 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
 
     public IReadOnlyList<string> WarningsOf(SimNode node) =>
         cluster.Run(_admin.TryStatusAsync(node.Address, Timeout), DisasterSite.Limit)?.Warnings ?? [];
+
+    public bool IsOutvoted(SimNode node) =>
+        WarningsOf(node).Any(warning => warning.Contains("serves no requests", StringComparison.Ordinal));
 
     public IEnumerable<NodeId> UnreachableFrom(SimNode node) =>
         cluster.Run(_admin.StatusAsync(node.Address, Timeout), DisasterSite.Limit).Unreachable;

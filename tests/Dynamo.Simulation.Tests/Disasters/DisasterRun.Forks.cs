@@ -37,8 +37,11 @@ internal sealed partial class DisasterRun
             original.Node.IsGone = false;
             Strike([original.Node], _ => Swap.Unmarked, _ => original);
             site.Wait(12);
-            JudgeRing(original.Node, recovered, founders);
-            if (!hasFailed()) Judge(retires: false);
+            JudgeRing(original.Node, recovered, founders, founders.Except([original.Node]));
+            if (hasFailed()) return;
+            // The operator marks a disk that is refused, and the node then has the recovered ring too.
+            Judge(retires: false);
+            JudgeRing(original.Node, recovered, founders, founders);
         }
     }
 
@@ -62,9 +65,9 @@ internal sealed partial class DisasterRun
         site.Settle();
     }
 
-    private void JudgeRing(SimNode returned, RingVersion recovered, SimNode[] members)
+    private void JudgeRing(SimNode returned, RingVersion recovered, SimNode[] members, IEnumerable<SimNode> judged)
     {
-        foreach (var node in members)
+        foreach (var node in judged)
         {
             var isKept = !node.IsGone && node.State.Ring.To.HasOwnersOf(recovered.To)
                 && members.All(member => node.State.Members[member.Id].Status == MemberStatus.Up);

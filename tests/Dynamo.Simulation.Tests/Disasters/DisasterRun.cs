@@ -30,7 +30,7 @@ internal sealed partial class DisasterRun(DisasterSite site)
 
     public static SimulationRun Run(int seed, Scenario scenario)
     {
-        var world = new SimWorld(seed, scenario.KeepsLog) { Mutation = scenario.Wire };
+        var world = new SimWorld(seed, scenario.KeepsLog) { Mutation = scenario.Wire, HasStrayDisks = true };
         var shape = world.Stream("shape");
         var options = DisasterSite.OptionsOf(shape.Next(3, 6), shape.Next(3) == 0, scenario.Storage);
         var (full, hasOneFounder) = (options.Shape, world.Stream("founders").Next(4) == 0);

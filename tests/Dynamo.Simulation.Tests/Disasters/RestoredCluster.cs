@@ -47,7 +47,7 @@ internal sealed class RestoredCluster
     // Not the member that ends a recovery, so that gossip must carry the order.
     private NodeAddress Contact => Site.Cluster.Nodes[1].Address;
 
-    /// <summary>An original volume returns after a merge into the rebuilt cluster, and must not change its ring.</summary>
+    /// <summary>A marked original volume returns after a merge into the rebuilt cluster, and must not change its ring.</summary>
     public static IEnumerable<Violation> ReturnVolumeAfterMerge(ScriptedRun run)
     {
         var restored = new RestoredCluster(run.Cluster);
@@ -65,13 +65,19 @@ internal sealed class RestoredCluster
     {
         Site.Cluster.Kill(node, losesTail: false);
         _volumes[node]();
+        Site.Cluster.World.HasStrayDisks = true;
         Site.Cluster.Start(node);
     }
 
+    /// <summary>The volume is marked as a copy, so that the restored cluster takes it.</summary>
     public void PutVolumeBack(SimNode node)
     {
-        var (cluster, ring) = (Site.Cluster, Site.Cluster.State.Ring);
-        StartOnVolume(node);
+        var cluster = Site.Cluster;
+        var ring = cluster.Members.First(other => other != node).State.Ring;
+        cluster.Kill(node, losesTail: false);
+        _volumes[node]();
+        node.Disk.Copy(isMarked: true)();
+        cluster.Start(node);
         Site.Wait(12);
         Site.Ledger.Demand(
             Rule.RecoveryHolds, cluster.Members.All(member => member.State.Ring.To.HasOwnersOf(ring.To)),

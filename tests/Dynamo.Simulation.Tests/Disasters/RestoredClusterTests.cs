@@ -15,29 +15,27 @@ public sealed class RestoredClusterTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Volumes_that_return_revive_no_key_and_keep_the_later_writes_until_an_operator_decides(bool merges) =>
+    public void A_volume_that_returns_is_refused_with_its_records_until_an_operator_marks_it(bool merges) =>
         Run((restored, site) =>
         {
             if (merges) site.Work(2);
             Assert.Empty(site.Cluster.Run(restored.StartRestore(merges), Limit).Warnings);
             site.Work(16);
             var later = restored.LaterWrites.Where(key => key.IsDeleteAcknowledged is null).ToArray();
+            var node = site.Cluster.Nodes[1];
             Assert.NotEmpty(later);
 
-            foreach (var node in site.Cluster.Members.ToArray())
-            {
-                restored.PutVolumeBack(node);
-                Assert.Contains($"'dynamo admin old-records {node.Id} --restore'", restored.Operator.Status, StringComparison.Ordinal);
-                var discard = restored.Operator.Admin.DiscardOldRecordsAsync(restored.Operator.MemberOf(node), null, Limit);
-                Assert.Throws<DynamoBadRequestException>(() => site.Cluster.Run(discard, Limit));
-            }
+            restored.StartOnVolume(node);
+            site.Wait(12);
 
+            Assert.Contains($"node {node.Id} serves no requests", restored.Operator.Status, StringComparison.Ordinal);
+            Assert.All(later, key => Assert.True(site.Serves(node, key.Key)));
             Assert.DoesNotContain(site.Look(), key => key is { IsReadable: true, Entry: { IsDeleteAcknowledged: true, MayRevive: false } });
-            foreach (var node in site.Cluster.Members)
-                site.Cluster.Finish(restored.Operator.Admin.RestoreOldRecordsAsync(restored.Operator.MemberOf(node), null, Limit));
-            site.Settle();
+
+            restored.PutVolumeBack(node);
+
             Assert.All(site.Look().Where(key => key.Entry.IsDeleteAcknowledged is null), key => Assert.True(key.IsReadable));
-            Assert.DoesNotContain(site.Cluster.Nodes[0].FullState.Entries.All(EntryTag.PredatesRestore), flag => flag.Entry.IsOn);
+            Assert.DoesNotContain("recovery", restored.Operator.Status, StringComparison.Ordinal);
         });
 
     [Fact]

@@ -17,8 +17,7 @@ public sealed class StrayDiskTests
         site.Wait(6);
         site.Work(2);
         Assert.Empty(abandoned.Judge());
-        Assert.Contains(
-            abandoned.WarningsOf(stray), warning => warning.Contains("serves no requests", StringComparison.Ordinal));
+        Assert.True(abandoned.IsOutvoted(stray));
 
         // The first to start hears only the stray for a while.
         foreach (var node in live) site.Cluster.Kill(node, losesTail: false);
@@ -85,8 +84,7 @@ public sealed class StrayDiskTests
         site.Cluster.Kill(stopped, losesTail: false);
         site.Wait(12);
         site.Work(8);
-        Assert.All(strays, stray => Assert.Contains(
-            abandoned.WarningsOf(stray), warning => warning.Contains("serves no requests", StringComparison.Ordinal)));
+        Assert.All(strays, stray => Assert.True(abandoned.IsOutvoted(stray)));
 
         site.Cluster.Start(stopped);
         abandoned.PutVolumesBack();
@@ -127,18 +125,46 @@ public sealed class StrayDiskTests
         AssertAllReadable(site);
     });
 
+    [Fact]
+    public void The_running_member_of_two_keeps_serving() => Run(nodes: 2, restores: true, (site, abandoned) =>
+    {
+        abandoned.Stray(abandoned.Members[1]);
+        site.Wait(20);
+
+        Assert.Equal([false, true], abandoned.Members.Select(abandoned.IsOutvoted));
+        Assert.Empty(abandoned.Judge());
+        Assert.Empty(StrayCourses.PutVolumesBack(site, abandoned));
+    });
+
+    [Fact]
+    public void Strays_that_are_refused_for_a_plan_alone_acknowledge_no_write() => Run(nodes: 5, restores: false, (site, abandoned) =>
+    {
+        var (cluster, admin) = (site.Cluster, new DisasterOperator(site).Admin);
+        var contact = abandoned.Members[0].Address;
+        cluster.Finish(admin.SplitAsync(contact, DisasterSite.Limit));
+        var plan = cluster.Run(admin.PlanAsync(contact, DisasterSite.Limit), DisasterSite.Limit);
+        cluster.Finish(admin.CommitAsync(contact, plan, DisasterSite.Limit));
+        site.Settle();
+
+        abandoned.Stray(abandoned.Members[..2]);
+        site.Wait(12);
+        site.Work(8);
+
+        Assert.Empty(StrayCourses.PutVolumesBack(site, abandoned));
+    }, isYoung: true);
+
     private static void AssertAllReadable(DisasterSite site) =>
         Assert.All(
             site.Look().Where(key => key.Entry.IsDeleteAcknowledged is null), key => Assert.True(key.IsReadable));
 
-    private static void Run(int nodes, bool restores, Action<DisasterSite, AbandonedRecovery> test) =>
+    private static void Run(int nodes, bool restores, Action<DisasterSite, AbandonedRecovery> test, bool isYoung = false) =>
         OwnThread.Run(() =>
     {
         using var cluster = new SimCluster(new SimWorld(1), DisasterSite.OptionsOf(nodes, hasSingle: false));
         var site = DisasterSite.Open(cluster);
         site.Work(4);
         var abandoned = new AbandonedRecovery(cluster);
-        abandoned.Run(restores);
+        abandoned.Run(restores, isYoung);
         site.Work(2);
         test(site, abandoned);
         Assert.Empty(site.Ledger.Violations);

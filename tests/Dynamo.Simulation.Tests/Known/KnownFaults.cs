@@ -34,30 +34,6 @@ internal static class KnownFaults
         // A plain put is spread before its coordinator's sync, and a comparison waits for no replica's sync.
         new("refill-misses-put-beside-two-slow-disks", HungDiskCourses.PutBesideTwoSlowDisks,
             Breaks(Hazard.RefillBesideTwoSlowDisks, Rule.StrictQuorums)),
-
-        // The members refuse only a recovery that would make their stores old, or would discard a plan.
-        new("revival-by-disk-of-young-recovery", StrayScripts.StrayFromYoungRecovery,
-            Breaks(Hazard.YoungRecovery, Rule.DeletedStaysDeleted)),
-
-        // The strays see nothing in the members' state that their recovery would make old.
-        new("write-to-strays-refused-for-a-plan", StrayScripts.WriteToStraysRefusedForPlan,
-            Breaks(Hazard.RefusalForPlan, Rule.NothingHidden, Rule.DeletedStaysDeleted)),
-
-        // A stray stops serving only once most of the ring has refused it.
-        new("write-to-strays-not-yet-outvoted", StrayScripts.WriteToStraysBesideDeadMember,
-            Breaks(Hazard.TooFewRefusals, Rule.NothingHidden, Rule.DeletedStaysDeleted)),
-
-        // An empty member abstains only while it refills.
-        new("empty-member-counts-for-a-stray", StrayScripts.StartEmptyWithoutReplicas,
-            Breaks(Hazard.EmptyMemberWithoutReplicas, Rule.RecoveryHolds)),
-
-        // To the restarted member, the strays look like a rebuilt cluster, and it looks like an old machine.
-        new("member-yields-to-a-smaller-ring", StrayScripts.RestartBesideSmallerRing,
-            Breaks(Hazard.RestartBesideSmallerRing, Rule.RecoveryHolds)),
-
-        // To the only whole member, this looks like its own stray disk beside a healthy node and an empty one.
-        new("old-machine-stops-a-refilling-ring", StrayScripts.BootOldMachineDuringRefill,
-            Breaks(Hazard.OldMachineDuringRefill, Rule.Available)),
     ];
 
     /// <returns>Null: the violation is new.</returns>

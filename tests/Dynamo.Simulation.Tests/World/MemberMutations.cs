@@ -27,13 +27,8 @@ internal static class MemberMutations
         },
         WireMutation.RecoveriesNotSpread => difference with { Entries = difference.Entries.Without(EntryTag.Recovering) },
         WireMutation.StopsUnannounced => difference with { Entries = difference.Entries.Without(EntryTag.Stopping) },
-        WireMutation.FoundingsShareCalls => difference with { Entries = WithSharedCalls(difference.Entries) },
         _ => difference,
     };
-
-    private static TaggedEntries WithSharedCalls(TaggedEntries entries) =>
-        entries.All(EntryTag.RollCall).ToArray() is not [var (name, first), .., var (_, last)] ? entries
-            : entries.Without(EntryTag.RollCall).With(EntryTag.RollCall, name, new(first.Version + last.Version));
 
     private static RingVersion Unmarked(RingVersion ring) => new(
         new HashRing(ring.From.Epoch, ring.From.Owners), ring.To, ring.PlanId, ring.Standings,

@@ -61,6 +61,7 @@ public sealed class SimProcess(SimWorld world, string name, int port)
         System = ActorSystem.Create(name, Overrides(config).WithFallback(config));
         IsBeingCreated = false;
         System.EventStream.Subscribe(new CrashWatcher(this, (ExtendedActorSystem)System), typeof(Akka.Event.Error));
+        System.EventStream.Subscribe(new RefusalWatcher(this, (ExtendedActorSystem)System), typeof(Akka.Event.Warning));
         var life = World.Mutation == WireMutation.ReplyAddressesRepeat ? 0 : Life;
         ReplyAddresses.Seed(System, HashCode.Combine(World.Seed, Name, life));
         RetryGates = new RetryGates(this, System);
@@ -98,7 +99,7 @@ public sealed class SimProcess(SimWorld world, string name, int port)
         sim { world = "{{World.Id}}", process = "{{Name}}" }
         {{SimDispatchers.Overrides(config)}}
         akka {
-          loglevel = ERROR
+          loglevel = WARNING
           stdout-loglevel = OFF
           loggers = []
           actor.serializers.dynamo = "Dynamo.Simulation.Tests.World.WatchedSerializer, Dynamo.Simulation.Tests"

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.IO.Hashing;
 using System.Text;
+using Dynamo.Core.Ring;
 using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.World;
@@ -61,6 +62,19 @@ public sealed class SimWorld
 
     /// <inheritdoc cref="CrashWatcher"/>
     public List<string> Crashes { get; } = [];
+
+    /// <inheritdoc cref="RefusalWatcher"/>
+    public List<string> RefusedHistories { get; } = [];
+
+    /// <summary>The run may have started a node on a disk from the other side of a recovery.</summary>
+    public bool HasStrayDisks { get; set; }
+
+    /// <summary>Their syns arrive as those of release 0.12.0 do.</summary>
+    public HashSet<NodeId> NodesWithoutHistories { get; } = [];
+
+    /// <summary>Without a stray disk, no node may refuse a history.</summary>
+    public IEnumerable<Violation> WrongRefusals => HasStrayDisks
+        ? [] : RefusedHistories.Take(1).Select(text => new Violation(Rule.RecoveryHolds, $"no disk is stray, but {text}"));
 
     /// <summary>Transports ignore commands to renew connections.</summary>
     public bool KeepsLinks { get; init; }

@@ -85,6 +85,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSer
         _world.Arrived?.Invoke(_process, message);
         if (message is KeyStatesRequest asked) _lastAsked = asked;
         message = MemberMutations.Apply(_world.Mutation, message);
+        message = HistoryMutations.Apply(_world, message);
         message = JournalMutations.Apply(_world.Mutation, message);
         message = BucketMutations.Apply(_process, _feeds.Received(message));
         return (_world.Mutation, message) switch

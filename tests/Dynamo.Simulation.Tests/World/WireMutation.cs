@@ -329,6 +329,15 @@ public enum WireMutation
     /// <summary>No node hears that the others have started from copies, so no recovery raises the ring's epoch.</summary>
     RecoveriesNotSpread,
 
+    /// <summary>No syn shows a history, so no node stops for a foreign one.</summary>
+    HistoriesHidden,
+
+    /// <summary>A store without a history shows that of the oldest founding.</summary>
+    CopiesShowHistories,
+
+    /// <summary>Gossip carries a restore's roll call without its floor.</summary>
+    FloorsDropped,
+
     /// <summary>
     /// The roll calls of a later founding count as calls of the first, so no majority is asked about them.
     /// </summary>

@@ -1,0 +1,108 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
+using Dynamo.Core.Replicas;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Tombstones;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Core.Disasters;
+
+/// <summary>
+/// The part of a node's state that tells on which side of a recovery its store is (docs/decisions/disasters.md).
+/// Two histories are foreign if one of them <see cref="Ends"/> the other.
+/// </summary>
+/// <param name="FoundingId">That of the <see cref="ClusterHeader"/>.</param>
+/// <param name="CallsFounding">The founding of the latest roll call.</param>
+/// <param name="Plan">Null: a recovery can discard none.</param>
+/// <param name="IsRefilling">The store replaces a lost one, and may merely have adopted a peer's history.</param>
+internal sealed record History(
+    long FoundingId, long CallsFounding, ImmutableArray<RecoveryFloor> Floors, RingRecovery RingRecovery, LastPlan? Plan,
+    bool IsRefilling)
+{
+    // Older releases compare only the settings that they know, and so ignore this one.
+    private const string SettingKey = "history";
+
+    public static History Of(ClusterState state, NodeId node)
+    {
+        var calls = new RollCalls(state);
+        // The stores that begin a recovery refill too, but before the first answer in their names.
+        var isRefilling = PossibleLoss.IsReplaced(state, node) && calls.HasAnsweredAny(node);
+        return new(
+            state.Header.FoundingId, calls.Stamp.Founding, calls.Floors, RingRecovery.Of(state),
+            RingRecovery.LastPlanOf(state), isRefilling);
+    }
+
+    /// <summary>Whether this history has a recovery that the other has missed, and must not merge with.</summary>
+    public bool Ends(History other) =>
+        Floors.Any(recovery => recovery.Founding > other.CallsFounding && recovery.Floor > other.FoundingId)
+        || DiscardsPlanOf(other);
+
+    public bool DiscardsPlanOf(History other)
+    {
+        // Nodes that have booted without their volumes have only founded a ring, and the volumes must still win.
+        var isLaterFounding = other.Plan is { RingEpoch: 1 } && other.FoundingId > RingRecovery.Epoch;
+        return !isLaterFounding && RingRecovery.Undoes(other.Plan);
+    }
+
+    /// <summary>The entry among the settings of a syn.</summary>
+    /// <param name="history">Null: the store has none.</param>
+    public static AgreedSetting ToSetting(History? history) =>
+        new(SettingKey, history is null ? "" : Convert.ToBase64String(history.ToBytes()));
+
+    /// <param name="history">Null: the sender's store has none, or its entry is malformed.</param>
+    /// <returns>False: the sender is of release 0.12.0 or older.</returns>
+    public static bool TryFind(ImmutableArray<AgreedSetting> settings, out History? history)
+    {
+        var text = settings.FirstOrDefault(setting => setting.Key == SettingKey).Value;
+        history = string.IsNullOrEmpty(text) ? null : Parse(text);
+        return text is not null;
+    }
+
+    /// <summary>An older release cannot say that its store has no history, so it counts as showing one.</summary>
+    public static bool IsShownIn(ImmutableArray<AgreedSetting> settings) => !settings.Contains(ToSetting(null));
+
+    private static History? Parse(string text)
+    {
+        try
+        {
+            var from = new ByteReader(Convert.FromBase64String(text));
+            return new(
+                FoundingId: from.Signed(),
+                CallsFounding: from.Signed(),
+                Floors: from.List(2, static (ref floor) => new RecoveryFloor(floor.Signed(), floor.Signed())),
+                RingRecovery: new(from.Signed(), (from.Signed(), from.Fixed64())),
+                Plan: from.Bool() ? new LastPlan(from.Signed(), (from.Signed(), from.Fixed64()), from.Bool()) : null,
+                IsRefilling: from.Bool());
+        }
+        catch (Exception e) when (e is FormatException or MalformedBytesException)
+        {
+            return null;
+        }
+    }
+
+    private byte[] ToBytes()
+    {
+        var to = new ByteWriter();
+        to.Signed(FoundingId);
+        to.Signed(CallsFounding);
+        to.List(Floors, recovery =>
+        {
+            to.Signed(recovery.Founding);
+            to.Signed(recovery.Floor);
+        });
+        to.Signed(RingRecovery.Epoch);
+        to.Signed(RingRecovery.Base.Epoch);
+        to.Fixed64(RingRecovery.Base.PlanId);
+        to.Bool(Plan is not null);
+        if (Plan is { } plan)
+        {
+            to.Signed(plan.RingEpoch);
+            to.Signed(plan.Id.Epoch);
+            to.Fixed64(plan.Id.PlanId);
+            to.Bool(plan.MayLose);
+        }
+        to.Bool(IsRefilling);
+        return to.ToArray();
+    }
+}
