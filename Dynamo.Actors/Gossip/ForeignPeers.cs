@@ -7,8 +7,8 @@ namespace Dynamo.Actors.Gossip;
 /// <summary>Tells the operator, and the peers themselves, of the foreign histories in this node's count.</summary>
 internal sealed class ForeignPeers(IGossipNode node, OwnStore store, WarningBoard warnings, ILoggingAdapter log)
 {
-    // No failure detector says when a node outside the cluster has been shut down.
-    private const long OutsiderShownMs = 60_000;
+    // No failure detector watches a node that is outside the ring of either side.
+    private const long ShownAfterSynMs = 20_000;
     private readonly Dictionary<NodeId, long> _heardAtMs = [];
     private readonly HashSet<NodeId> _answered = [];
 
@@ -39,7 +39,7 @@ internal sealed class ForeignPeers(IGossipNode node, OwnStore store, WarningBoar
         }
     }
 
-    private bool IsRunning(NodeId peer) => node.State.Members.TryGetValue(peer, out var member)
-        ? !member.IsGone && !node.IsUnreachable(peer)
-        : _heardAtMs.TryGetValue(peer, out var heardAtMs) && node.NowMs - heardAtMs < OutsiderShownMs;
+    private bool IsRunning(NodeId peer) =>
+        (node.State.Members.GetValueOrDefault(peer) is { IsGone: false } && !node.IsUnreachable(peer))
+        || (_heardAtMs.TryGetValue(peer, out var heardAtMs) && node.NowMs - heardAtMs < ShownAfterSynMs);
 }

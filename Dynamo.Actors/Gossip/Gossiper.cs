@@ -99,7 +99,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _mismatches = new MismatchWatch(
             this, settings.Cluster.Founders, _life, _warnings, peer => GossiperAt(peer).Tell(Syn()), Context);
         _admission = new PeerAdmission(
-            this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals, _mismatches);
+            this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals, _mismatches, _store);
         _reconcilers = Reconcilers.Of(settings, engine);
         _rollCalls = new RollCaller(this, settings, engine, Context, _store);
         _view = _view with { State = _store.On(new StoreEvent.Opened()) };
@@ -116,8 +116,6 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     Member IGossipNode.Self => _self;
 
     long IGossipNode.NowMs => _detection.NowMs;
-
-    bool IGossipNode.IsOutvoted => _store.IsOutvoted;
 
     private Origin Origin => new(
         _settings.Cluster.Name, _self.Id, _self.Incarnation, (int)_levels.Announced(_view.State),

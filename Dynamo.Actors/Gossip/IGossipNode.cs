@@ -16,9 +16,6 @@ internal interface IGossipNode
     /// <summary>Time without this node's pauses.</summary>
     long NowMs { get; }
 
-    /// <inheritdoc cref="Core.Disasters.HistoryCount.IsOutvoted"/>
-    bool IsOutvoted { get; }
-
     void Change(ClusterState state);
 
     /// <summary>Raises this node's incarnation above the suspected one.</summary>

@@ -128,6 +128,9 @@ internal sealed class OwnStore
     /// <summary>Call in each round, also while the node does not serve.</summary>
     public void RoundBegan() => _warnings.Report("founder", SoleFounder.Warning(_founders, Lifecycle.Self, _node.State), _log);
 
+    /// <inheritdoc cref="HistoryGuard.IsForeign"/>
+    public bool IsForeign(GossipSyn syn) => _recovery.Guard.IsForeign(Own, syn.From.Node, syn.Settings);
+
     /// <inheritdoc cref="HistoryGuard.Refuses"/>
     public bool Refuses(NodeId peer, ClusterState difference) => HistoryGuard.Refuses(Own, peer, difference);
 

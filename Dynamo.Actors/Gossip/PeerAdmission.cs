@@ -8,7 +8,8 @@ namespace Dynamo.Actors.Gossip;
 
 /// <summary>Decides whose gossip this node handles, and tells the other peers why not (docs/decisions/admission.md).</summary>
 internal sealed class PeerAdmission(
-    IGossipNode node, Admission admission, LevelVotes levels, NameChecks names, Refusals refusals, MismatchWatch mismatches)
+    IGossipNode node, Admission admission, LevelVotes levels, NameChecks names, Refusals refusals, MismatchWatch mismatches,
+    OwnStore store)
 {
     /// <returns>Null: the actor is in this process, as in tests.</returns>
     public static NodeAddress? AddressOf(IActorRef sender) =>
@@ -40,8 +41,12 @@ internal sealed class PeerAdmission(
             refusal = admission.WhyNot(from, isAnswer: false, node.State);
         }
         if (refusal is not { } kind) return true;
-        // The peer may be a member in the history that has outvoted this node's.
-        if (kind == Refusal.Gone && node.IsOutvoted) return false;
+        if (kind == Refusal.Gone && gossip is GossipSyn ofGone)
+        {
+            // The peer may be a member in the history that the operator wants, and would end if it were told to.
+            if (store.IsForeign(ofGone)) return true;
+            if (store.IsOutvoted) return false;
+        }
         NodeMetrics.GossipRefused.Add(kind);
         if (at is { } peer) mismatches.Refused(from.Node, peer, kind);
         if (gossip is GossipSyn) Refuse(kind, from, at, refusals.ReasonOf(kind, from, at, node.Self, node.State), sender);

@@ -46,9 +46,15 @@ internal sealed record HistoryGuard
         return this with { Count = Count.With(peer, new(address, side, Abstains: true), own.State) };
     }
 
+    /// <summary>Whether the sender of a syn has a foreign history.</summary>
+    public bool IsForeign(OwnHistory own, NodeId peer, ImmutableArray<AgreedSetting> settings) =>
+        History.TryFind(settings, out var theirs) ? AreForeign(own, theirs) : Count.Foreign.Contains(peer);
+
     public static bool Refuses(OwnHistory own, NodeId peer, ClusterState difference) =>
-        own.History is not null && HistoryIn(difference, own.State, peer) is { } theirs
-        && SideOf(theirs, own) is HistorySide.Earlier or HistorySide.Later;
+        AreForeign(own, HistoryIn(difference, own.State, peer));
+
+    private static bool AreForeign(OwnHistory own, History? theirs) =>
+        own.History is not null && theirs is not null && SideOf(theirs, own) is HistorySide.Earlier or HistorySide.Later;
 
     // A difference lacks the parts that both nodes have. Null: it has neither header nor entries.
     private static History? HistoryIn(ClusterState difference, ClusterState own, NodeId peer)

@@ -162,6 +162,36 @@ public sealed class DisasterTests
         return 0;
     });
 
+    [Fact]
+    public void An_old_machine_ends_no_member_that_has_left_in_its_history() => Run(nodes: 3, (site, admin) =>
+    {
+        var (cluster, members, spares) = (site.Cluster, site.Cluster.Members.ToArray(), site.Cluster.Nodes.Skip(3).ToArray());
+        var (copies, old) = (members.ToDictionary(node => node, node => node.Disk.Copy()), members[2]);
+        foreach (var spare in spares) cluster.Start(spare);
+        site.Wait(5);
+        foreach (var (node, spare) in members.Zip(spares))
+            cluster.Finish(admin.Admin.StageAsync(old.Address, node.Id, ChangeKind.Replace, spare.Id, Limit));
+        cluster.Finish(admin.Admin.SubmitAsync(old.Address, cluster.Run(admin.Admin.PlanAsync(old.Address, Limit), Limit), Limit));
+        Assert.True(cluster.World.RunUntil(() => members[..2].All(node => node.IsGone), Limit));
+        site.Wait(5);
+        var original = old.Disk.Copy(isMarked: false);
+        foreach (var node in cluster.Members.ToArray()) cluster.Kill(node, losesTail: false);
+        foreach (var node in cluster.Nodes) node.IsGone = spares.Contains(node);
+        foreach (var (node, copy) in copies)
+        {
+            copy();
+            cluster.Start(node);
+        }
+        site.Wait(15);
+
+        Restart(site, [old], _ => original());
+        site.Wait(20);
+
+        Assert.DoesNotContain(members, node => node.IsGone);
+        Assert.Equal([old], admin.FollowDisputedRecovery());
+        site.Settle();
+    });
+
     private static SimNode RollBackSoleReplica(DisasterSite site)
     {
         var snapshots = site.Cluster.Members.ToDictionary(node => node, node => node.Disk.Copy(isMarked: false));
