@@ -180,7 +180,7 @@ public sealed record RequestSettings(
     /// The request fails with the code not-linearizable, and writes nothing, unless its bucket is linearizable. Set it
     /// wherever your code relies on a single winner. Feeds and listings of buckets ignore it.
     /// </summary>
-    /// <remarks>Below feature level 0.12.0, only the client checks it: see docs/use/linearizable.md.</remarks>
+    /// <remarks>Below feature level 0.12.0, only the client checks it: see docs/reference/older-releases.md.</remarks>
     public bool RequireLinearizable { get; init; }
 
     /// <inheritdoc cref="Protocol.GetRequest.IsQueried"/>
