@@ -10,6 +10,7 @@ using Dynamo.Bench.Ranges;
 using Dynamo.Bench.Registers;
 using Dynamo.Bench.Soak;
 using Dynamo.Bench.Tail;
+using Dynamo.Bench.WarmUp;
 using Dynamo.Remoting;
 
 // All systems inherit what the product's programs choose for themselves.
@@ -19,7 +20,7 @@ var root = new RootCommand("Measures the product beside bare RocksDB, etcd, and 
 {
     LargeCommand.Create(), CompareCommand.Create(), TailCommand.Create(), TailCommand.CreateChildCommand(),
     DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(), SoakCommand.Create(), AccessCommand.Create(),
-    CodecCommand.Create(), RegistersCommand.Create(),
+    CodecCommand.Create(), RegistersCommand.Create(), WarmUpCommand.Create(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 

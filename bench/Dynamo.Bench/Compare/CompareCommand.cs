@@ -19,8 +19,8 @@ internal static class CompareCommand
 
     public static Command Create()
     {
-        var systems = new Option<string?>("--systems") { Description = $"The systems to run, of {string.Join(", ", Peer.Systems)}. Default: all." };
-        var operations = new Option<string>("--ops") { Description = "put, get or both.", DefaultValueFactory = _ => "put,get" };
+        var systems = new Choices<string>("--systems", Peer.Systems, system => system);
+        var operations = new Choices<Operation>("--ops", Enum.GetValues<Operation>(), op => $"{op}".ToLowerInvariant());
         var inFlight = new Option<string>("--in-flight") { Description = "Requests in flight.", DefaultValueFactory = _ => "64" };
         var rounds = Number("--rounds", "Measurements of each.", 3, 1, 100);
         var seconds = Number("--seconds", "Seconds per measurement.", 20, 1, 3600);
@@ -30,13 +30,12 @@ internal static class CompareCommand
         var json = new Option<bool>("--json") { Description = "Print JSON, with the figures of every round, instead of Markdown tables." };
         var command = new Command("compare", "Measures the systems in turn and prints their ratios.")
         {
-            systems, operations, inFlight, rounds, seconds, warmUp, valueBytes, builds, json,
+            systems.Option, operations.Option, inFlight, rounds, seconds, warmUp, valueBytes, builds, json,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
             var options = new CompareOptions(
-                parsed.GetValue(systems) is { } named ? List("--systems", named, System) : Peer.Systems,
-                List("--ops", parsed.GetValue(operations)!, OperationOf),
+                systems.Of(parsed), operations.Of(parsed),
                 List("--in-flight", parsed.GetValue(inFlight)!, InFlight),
                 parsed.GetValue(rounds), parsed.GetValue(seconds), parsed.GetValue(warmUp), parsed.GetValue(valueBytes),
                 parsed.GetValue(builds) is { } given ? Build.ParseAll(given) : Build.Default);
@@ -68,16 +67,6 @@ internal static class CompareCommand
         var items = text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(parse).Distinct().ToArray();
         return items.Length > 0 ? items : throw new UsageException($"{option} is empty");
     }
-
-    private static string System(string name) => Peer.Systems.Contains(name) ? name
-        : throw new UsageException($"--systems {name}: there are {string.Join(", ", Peer.Systems)}");
-
-    private static Operation OperationOf(string name) => name switch
-    {
-        "put" => Operation.Put,
-        "get" => Operation.Get,
-        _ => throw new UsageException($"--ops {name}: there are put, get"),
-    };
 
     private static int InFlight(string text) =>
         int.TryParse(text, out var number) && number is >= 1 and <= Keys.Count ? number : throw new UsageException($"--in-flight {text} is not a number from 1 to {Keys.Count}");

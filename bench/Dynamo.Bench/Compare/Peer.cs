@@ -46,7 +46,7 @@ internal sealed class Peer : IAsyncDisposable
             };
             peer._client = peer.Start(["client", .. words, "--value-bytes", $"{valueBytes}"]);
             await peer._client.HearAsync(StartLimit, cancellation);
-            var filled = await peer.RunAsync(new LoadOrder(Operation.Put, 64, 0, 60, IsFill: true), cancellation);
+            var filled = await peer.RunAsync(LoadOrder.Fill, cancellation);
             if (filled.AllOperations < Keys.Count) throw new BenchException($"{peer.Name}: could not be filled: {filled.FirstError}");
             return peer;
         }
@@ -63,11 +63,19 @@ internal sealed class Peer : IAsyncDisposable
     {
         var peer = new Peer(NameOf(system, build));
         if (build.SyncDelayMs > 0) peer._syncs = new SlowSyncs { DelayMs = build.SyncDelayMs };
-        if (IsProduct(system)) await peer.StartProductAsync(build, EngineOf(system), cancellation);
-        else if (system == BareRocksDb.SystemName)
-            await peer.StartFloorAsync(system, valueBytes, build.MemoryMiB, cancellation);
-        else await peer.StartServersAsync(["node", system], cancellation);
-        return peer;
+        try
+        {
+            if (IsProduct(system)) await peer.StartProductAsync(build, EngineOf(system), cancellation);
+            else if (system == BareRocksDb.SystemName)
+                await peer.StartFloorAsync(system, valueBytes, build.MemoryMiB, cancellation);
+            else await peer.StartServersAsync(["node", system], cancellation);
+            return peer;
+        }
+        catch
+        {
+            await peer.DisposeAsync();
+            throw;
+        }
     }
 
     public async Task<LoadResult> RunAsync(LoadOrder order, CancellationToken cancellation)

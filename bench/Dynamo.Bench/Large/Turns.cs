@@ -36,8 +36,7 @@ internal sealed class Turns(List<LoadedSystem> systems)
     public void Begin()
     {
         systems.ForEach(system => system.Pause());
-        Row(Throughput.Heading, system => system.Nodes.Name);
-        Row("---", _ => "---");
+        MarkdownTable.Begin([Throughput.Heading, .. systems.Select(system => system.Nodes.Name)]);
     }
 
     /// <summary>Runs the phases of one measurement, each of so many rounds of turns.</summary>
@@ -70,6 +69,5 @@ internal sealed class Turns(List<LoadedSystem> systems)
         }
     }
 
-    public void Row(string name, Func<LoadedSystem, string> cell) =>
-        Console.WriteLine($"| {name} | {string.Join(" | ", systems.Select(cell))} |");
+    public void Row(string name, Func<LoadedSystem, string> cell) => MarkdownTable.Row([name, .. systems.Select(cell)]);
 }

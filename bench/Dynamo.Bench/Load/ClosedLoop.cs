@@ -4,7 +4,7 @@ using HdrHistogram;
 namespace Dynamo.Bench.Load;
 
 /// <summary>The load for all systems: a number of workers, each with one request in flight and its own keys, so no two write the same key at once.</summary>
-internal sealed class ClosedLoop(ITarget target, int valueBytes)
+internal sealed class ClosedLoop(ITarget target, int valueBytes, int keys = Keys.Count)
 {
     private const int FillTries = 3;
     private readonly byte[] _value = Value(valueBytes);
@@ -14,19 +14,20 @@ internal sealed class ClosedLoop(ITarget target, int valueBytes)
     private long _errors;
     private string? _firstError;
 
-    public async Task<LoadResult> RunAsync(LoadOrder order)
+    public async Task<LoadResult> RunAsync(LoadOrder order, CancellationToken cancellation = default)
     {
         (_isOver, _all, _errors, _firstError) = (false, 0, 0, null);
+        await using var stop = cancellation.Register(() => _isOver = true);
         var workers = Enumerable.Range(0, order.InFlight).Select(i => Task.Run(() => order.IsFill ? FillAsync(order, i) : WorkAsync(order, i))).ToArray();
         if (order.IsFill)
         {
-            await Task.WhenAll(workers);
+            await Task.WhenAll(workers).WaitAsync(cancellation);
             return Result(_latencies, TimeSpan.FromSeconds(1));
         }
-        await Task.Delay(TimeSpan.FromSeconds(order.Settle));
+        await Task.Delay(TimeSpan.FromSeconds(order.Settle), cancellation);
         Volatile.Write(ref _latencies, NewHistogram());
         var clock = Stopwatch.StartNew();
-        await Task.Delay(TimeSpan.FromSeconds(order.Seconds));
+        await Task.Delay(TimeSpan.FromSeconds(order.Seconds), cancellation);
         var measured = Interlocked.Exchange(ref _latencies, NewHistogram());
         var time = clock.Elapsed;
         _isOver = true;
@@ -43,7 +44,7 @@ internal sealed class ClosedLoop(ITarget target, int valueBytes)
     // A system that has just started may fail a request; a key that keeps failing ends the fill.
     private async Task FillAsync(LoadOrder order, int number)
     {
-        for (var key = number; key < Keys.Count; key += order.InFlight)
+        for (var key = number; key < keys; key += order.InFlight)
         {
             var tries = 1;
             while (!await TryAsync(target.PutAsync(key, _value)))
@@ -53,7 +54,7 @@ internal sealed class ClosedLoop(ITarget target, int valueBytes)
 
     private async Task WorkAsync(LoadOrder order, int number)
     {
-        var mine = (Keys.Count - number + order.InFlight - 1) / order.InFlight;
+        var mine = (keys - number + order.InFlight - 1) / order.InFlight;
         while (!_isOver)
         {
             var key = number + (Random.Shared.Next(mine) * order.InFlight);

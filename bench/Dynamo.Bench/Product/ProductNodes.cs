@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Dynamo.Bench.Processes;
-using Dynamo.Cli.Local;
 
 namespace Dynamo.Bench.Product;
 
@@ -72,7 +71,7 @@ internal static class ProductNodes
         {
             try
             {
-                await UpAsync(build, ["--nodes", $"{count}", "--port", $"{LocalPorts.FirstOf(count)}",
+                await UpAsync(build, ["--nodes", $"{count}", "--port", $"{Ports.FirstOf(count)}",
                     .. choice, "--dir", folder]);
                 return;
             }

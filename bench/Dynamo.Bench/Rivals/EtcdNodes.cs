@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Dynamo.Bench.Load;
 using Dynamo.Bench.Processes;
-using Dynamo.Cli.Local;
 
 namespace Dynamo.Bench.Rivals;
 
@@ -21,7 +20,7 @@ internal static class EtcdNodes
     {
         for (var attempt = 1; ; attempt++)
         {
-            var first = LocalPorts.FirstOf(Members * PortsPerMember);
+            var first = Ports.FirstOf(Members * PortsPerMember);
             int[] ports = [.. Enumerable.Range(0, Members).Select(node => first + (node * PortsPerMember))];
             var own = Directory.CreateDirectory(Path.Combine(folder, $"{attempt}")).FullName;
             var said = new List<Task<string>>();

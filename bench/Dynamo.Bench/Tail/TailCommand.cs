@@ -13,7 +13,7 @@ internal static class TailCommand
     public static Command Create()
     {
         var systems = new Option<string?>("--systems") { Description = "dynamo or etcd. Default: both, if installed." };
-        var events = new Option<string?>("--events") { Description = $"Of {string.Join(", ", Disruption.All.Select(e => e.Id))}. Default: all." };
+        var events = new Choices<Disruption>("--events", Disruption.All, disruption => disruption.Id);
         var etcd = new Option<string>("--etcd") { Description = "The etcd program.", DefaultValueFactory = _ => "etcd" };
         var svg = new Option<string>("--svg") { Description = "The file for the plot.", DefaultValueFactory = _ => "tail-latency.svg" };
         var builds = CompareCommand.Builds();
@@ -25,12 +25,12 @@ internal static class TailCommand
         var warmUp = CompareCommand.Number("--warm-up", "Seconds of load before the product's first event.", 30, 0, 3600);
         var command = new Command("tail", "Measures p99.9 and failed requests at a fixed rate, through faults and maintenance.")
         {
-            systems, events, builds, etcd, svg, nodes, keys, rate, seconds, runs, warmUp,
+            systems, events.Option, builds, etcd, svg, nodes, keys, rate, seconds, runs, warmUp,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
             var options = new TailOptions(
-                EventsOf(parsed.GetValue(events)), parsed.GetValue(keys), parsed.GetValue(rate), parsed.GetValue(seconds), parsed.GetValue(warmUp));
+                events.Of(parsed), parsed.GetValue(keys), parsed.GetValue(rate), parsed.GetValue(seconds), parsed.GetValue(warmUp));
             var (program, plot) = (parsed.GetValue(etcd)!, Path.GetFullPath(parsed.GetValue(svg)!));
             var chosen = SystemsOf(parsed.GetValue(systems), program, isNamed: parsed.GetResult(etcd) is { Implicit: false });
             var products = parsed.GetValue(builds) is { } named ? Build.ParseAll(named) : Build.Default;
@@ -77,10 +77,6 @@ internal static class TailCommand
 
     private static string NameOf(string system, Build build) =>
         system == "etcd" ? system : $"AkkaDynamo {build.Label}".TrimEnd();
-
-    private static IReadOnlyList<Disruption> EventsOf(string? names) => names is null ? Disruption.All
-        : CompareCommand.List("--events", names, id => Disruption.All.FirstOrDefault(e => e.Id == id)
-            ?? throw new UsageException($"--events {id}: there are {string.Join(", ", Disruption.All.Select(e => e.Id))}"));
 
     /// <param name="isNamed">The command line names the etcd program.</param>
     private static string[] SystemsOf(string? names, string etcd, bool isNamed)
