@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Dynamo.Bench.Processes;
 using Dynamo.Bench.Rivals;
 using Etcdserverpb;
 using Google.Protobuf;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Dynamo.Bench.Compare;
+using Dynamo.Bench.Processes;
 
 namespace Dynamo.Bench.Tail;
 

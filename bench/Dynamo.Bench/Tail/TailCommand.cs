@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Dynamo.Bench.Compare;
 using Dynamo.Bench.Load;
+using Dynamo.Bench.Processes;
 using Dynamo.Bench.Product;
 
 namespace Dynamo.Bench.Tail;
