@@ -36,6 +36,7 @@ internal static class ChildCommands
 
     private static Task NodeAsync(string system, int valueBytes, string build, string engine, int memoryMiB, int nodes)
     {
+        if (Rival.Find(system) is { } rival) return rival.HoldAsync(memoryMiB, Console.In, Console.Out);
         switch (system)
         {
             case "dynamo": return ProductNodes.RunAsync(build, engine, memoryMiB, Console.In, Console.Out, nodes);

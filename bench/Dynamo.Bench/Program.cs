@@ -8,6 +8,7 @@ using Dynamo.Bench.Feed;
 using Dynamo.Bench.Large;
 using Dynamo.Bench.Ranges;
 using Dynamo.Bench.Registers;
+using Dynamo.Bench.Rivals;
 using Dynamo.Bench.Soak;
 using Dynamo.Bench.Tail;
 using Dynamo.Bench.WarmUp;
@@ -16,11 +17,11 @@ using Dynamo.Remoting;
 // All systems inherit what the product's programs choose for themselves.
 BatchScheduling.Enable();
 
-var root = new RootCommand("Measures the product beside bare RocksDB, etcd, and other builds of itself.")
+var root = new RootCommand("Measures the product beside other stores, bare RocksDB, and other builds of itself.")
 {
     LargeCommand.Create(), CompareCommand.Create(), TailCommand.Create(), TailCommand.CreateChildCommand(),
     DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(), SoakCommand.Create(), AccessCommand.Create(),
-    CodecCommand.Create(), RegistersCommand.Create(), WarmUpCommand.Create(),
+    CodecCommand.Create(), RegistersCommand.Create(), WarmUpCommand.Create(), RivalsCommand.Create(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 

@@ -22,6 +22,9 @@ internal sealed class Peer : IAsyncDisposable
 
     public string Name { get; }
 
+    /// <summary>The nodes are those of a <see cref="Rival"/>, and may fork processes.</summary>
+    public bool IsRival { get; private init; }
+
     public IReadOnlyList<int> NodeIds { get; private set; } = [];
 
     /// <summary>The nodes' addresses, in the order of their process ids.</summary>
@@ -57,18 +60,19 @@ internal sealed class Peer : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts the product, etcd or the RocksDB floor, empty and without a client.</summary>
+    /// <summary>Starts the product, a rival, etcd or the RocksDB floor, empty and without a client.</summary>
     public static async Task<Peer> StartServersAsync(
         string system, Build build, int valueBytes, CancellationToken cancellation)
     {
-        var peer = new Peer(NameOf(system, build));
+        var peer = new Peer(NameOf(system, build)) { IsRival = Rival.Find(system) is not null };
         if (build.SyncDelayMs > 0) peer._syncs = new SlowSyncs { DelayMs = build.SyncDelayMs };
         try
         {
             if (IsProduct(system)) await peer.StartProductAsync(build, EngineOf(system), cancellation);
             else if (system == BareRocksDb.SystemName)
                 await peer.StartFloorAsync(system, valueBytes, build.MemoryMiB, cancellation);
-            else await peer.StartServersAsync(["node", system], cancellation);
+            else
+                await peer.StartServersAsync(["node", system, .. OptionsOf(build)], cancellation);
             return peer;
         }
         catch
@@ -92,7 +96,11 @@ internal sealed class Peer : IAsyncDisposable
     }
 
     /// <summary>Of all nodes, since they started.</summary>
-    public TimeSpan CpuOfNodes() => NodeIds.Aggregate(TimeSpan.Zero, (sum, id) => sum + Counters.CpuOf(id));
+    public TimeSpan CpuOfNodes()
+    {
+        var ofChildren = IsRival ? Forks.CpuOf(NodeIds) : TimeSpan.Zero;
+        return NodeIds.Aggregate(ofChildren, (sum, id) => sum + Counters.CpuOf(id));
+    }
 
     /// <summary>Starts one more node of the product, which waits until it is joined.</summary>
     public async Task AddNodeAsync()
@@ -111,6 +119,11 @@ internal sealed class Peer : IAsyncDisposable
     {
         _paused = [.. NodeIds];
         foreach (var process in _paused) Signals.Pause(process);
+        if (!IsRival) return;
+        // The children are listed now, because a paused node forks no more.
+        var children = Forks.Of(NodeIds);
+        foreach (var child in children) Signals.Pause(child);
+        _paused = [.. children, .. _paused];
     }
 
     public async ValueTask DisposeAsync()
@@ -130,6 +143,9 @@ internal sealed class Peer : IAsyncDisposable
     private static string NameOf(string system, Build build) =>
         IsProduct(system) && build.Label is { } label ? $"{system} {label}" : system;
 
+    private static string[] OptionsOf(Build build) =>
+        ["--build", build.Path, "--memory", $"{build.MemoryMiB}", "--nodes", $"{build.Nodes}"];
+
     private static string EngineOf(string system) => system.Split('-') is [_, var engine] ? engine : "memory";
 
     private async Task StartFloorAsync(string system, int valueBytes, int memoryMiB, CancellationToken cancellation)
@@ -142,10 +158,12 @@ internal sealed class Peer : IAsyncDisposable
         Addresses = ports;
     }
 
-    private async Task<string[]> StartProductAsync(Build build, string engine, CancellationToken cancellation) =>
-        ["dynamo", .. await StartServersAsync(["node", "dynamo", "--build", build.Path, "--engine", engine, "--memory",
-            $"{build.MemoryMiB}", "--nodes", $"{build.Nodes}"], cancellation),
-            "--build", build.Path];
+    private async Task<string[]> StartProductAsync(Build build, string engine, CancellationToken cancellation)
+    {
+        string[] words = ["node", "dynamo", "--engine", engine, .. OptionsOf(build)];
+        var addresses = await StartServersAsync(words, cancellation);
+        return ["dynamo", .. addresses, "--build", build.Path];
+    }
 
     // One process of this program holds all three.
     private async Task<IReadOnlyList<string>> StartServersAsync(IReadOnlyList<string> words, CancellationToken cancellation)

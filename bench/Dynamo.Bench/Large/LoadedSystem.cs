@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Data.Common;
 using System.Diagnostics;
 using dotnet_etcd;
 using Dynamo.Bench.Compare;
@@ -11,6 +12,7 @@ using Dynamo.Core.Membership;
 using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Core;
+using StackExchange.Redis;
 
 namespace Dynamo.Bench.Large;
 
@@ -45,11 +47,15 @@ internal readonly record struct Throughput(long Operations, TimeSpan Time, TimeS
     public override string ToString() => Operations == 0 ? "" : $"{PerSecond:N0}; {Cpu}";
 }
 
-/// <summary>A cluster of the product, the floor or etcd, with a closed-loop client in this process.</summary>
+/// <summary>
+/// A cluster with a closed-loop load in this process. It has a client for the product, the floor and etcd. For a rival,
+/// the caller passes operations that use a client of its own.
+/// </summary>
 internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, CancellationToken cancellation) : IAsyncDisposable
 {
     private const int MaxTries = 100;
     private static readonly TimeSpan QuietTime = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxSettleTime = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan LongPause = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(4);
 
@@ -107,7 +113,7 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
                 new DynamoClientOptions { Contacts = [.. addresses.Select(NodeAddress.Parse)] }, cancellation);
         else if (name == BareRocksDb.SystemName)
             system._floor = new FloorTarget(addresses.Select(int.Parse), data.ValueBytes);
-        else
+        else if (name == Etcd.Name)
             system._etcd = Etcd.ClientOf(addresses.Select(int.Parse));
         return system;
     }
@@ -144,18 +150,30 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     });
 
     /// <summary>Inserts keys until the system holds this many.</summary>
-    public Task<Throughput> LoadAsync(int keys) => ForEachAsync(Keys, Keys = keys, key => PutAsync(key, DynamoContext.None));
+    public Task<Throughput> LoadAsync(int keys) => LoadAsync(keys, key => PutAsync(key, DynamoContext.None));
 
-    /// <summary>Waits until flushes and compactions have ended.</summary>
+    /// <inheritdoc cref="LoadAsync(int)"/>
+    public Task<Throughput> LoadAsync(int keys, Func<string, Task> insert)
+    {
+        var from = Keys;
+        Keys = keys;
+        return ForEachAsync(from, keys, insert);
+    }
+
+    /// <summary>Waits until flushes and compactions have ended, or a rival's nodes are nearly idle.</summary>
     /// <returns>Their time and CPU, for the phase that caused them.</returns>
     public async Task<Throughput> SettleAsync()
     {
         var (clock, cpu, tail) = (Stopwatch.StartNew(), nodes.CpuOfNodes(), default(Throughput));
-        for (var before = CompactionCpu(); clock.Elapsed - tail.Time < QuietTime;)
+        // All of a rival's CPU time counts, which includes its heartbeats and comes in ticks of 10 ms.
+        var idleCpu = TimeSpan.FromMilliseconds(nodes.IsRival ? 30 : 1);
+        for (var before = BackgroundCpu(); clock.Elapsed - tail.Time < QuietTime;)
         {
+            if (clock.Elapsed > MaxSettleTime)
+                throw new BenchException($"{nodes.Name} is still busy {MaxSettleTime.TotalMinutes} minutes after its load");
             await Task.Delay(QuietTime / 5, cancellation);
-            var now = CompactionCpu();
-            if (now - before > TimeSpan.FromMilliseconds(1)) tail = new(0, clock.Elapsed, nodes.CpuOfNodes() - cpu, default);
+            var now = BackgroundCpu();
+            if (now - before > idleCpu) tail = new(0, clock.Elapsed, nodes.CpuOfNodes() - cpu, default);
             before = now;
         }
         return tail;
@@ -237,10 +255,15 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
         foreach (var id in nodes.NodeIds) Directory.Delete(BareRocksDb.FolderOf(id), recursive: true);
     }
 
-    private TimeSpan CompactionCpu() => CpuOfThreads("rocksdb:");
+    private static bool IsTransient(Exception error) => error
+        is DynamoException or RpcException or HttpRequestException or DbException or RedisException or TimeoutException;
+
+    private TimeSpan BackgroundCpu() => nodes.IsRival ? nodes.CpuOfNodes() : CpuOfThreads("rocksdb:");
 
     private FileInfo[] FilesOf(int process)
     {
+        // A rival's node runs in its data folder.
+        if (nodes.IsRival) return new DirectoryInfo($"/proc/{process}/cwd/").GetFiles("*", SearchOption.AllDirectories);
         var words = File.ReadAllText($"/proc/{process}/cmdline").Split('\0');
         var path = words[Array.FindIndex(words, word => word is "--data-dir" or "--config") + 1];
         var folder = _floor is not null ? BareRocksDb.FolderOf(process)
@@ -277,7 +300,7 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
                 await operation(key);
                 return;
             }
-            catch (Exception e) when (e is DynamoException or RpcException && tries < MaxTries)
+            catch (Exception e) when (IsTransient(e) && tries < MaxTries)
             {
                 _retries.AddOrUpdate(e.GetType(), (1, e.Message), (_, known) => known with { Count = known.Count + 1 });
                 await Task.Delay(TimeSpan.FromMilliseconds(10 * tries), cancellation);

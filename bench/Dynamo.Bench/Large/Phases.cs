@@ -5,6 +5,8 @@ internal sealed class Phases(IReadOnlyList<Throughput> phases)
 {
     private IEnumerable<double> Rates => phases.Select(phase => phase.PerSecond);
 
+    public Spread PerSecond => Spread.Of(Rates);
+
     public long Operations => phases.Sum(phase => phase.Operations);
 
     /// <summary>Each phase's rate divided by that of the baseline's phase with which it took turns.</summary>
@@ -12,5 +14,5 @@ internal sealed class Phases(IReadOnlyList<Throughput> phases)
         Spread.Of(Rates.Zip(baseline.Rates, (rate, other) => rate / other)).Format(ratio => $"{ratio:0.00}");
 
     public override string ToString() =>
-        $"{Spread.Of(Rates)}; {phases.OrderBy(phase => phase.PerSecond).ElementAt(phases.Count / 2).Cpu}";
+        $"{PerSecond}; {phases.OrderBy(phase => phase.PerSecond).ElementAt(phases.Count / 2).Cpu}";
 }

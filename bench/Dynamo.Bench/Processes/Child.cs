@@ -62,7 +62,7 @@ internal sealed class Child : IAsyncDisposable
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)
         {
-            _process.Kill();
+            _process.Kill(entireProcessTree: true);
         }
         _process.Dispose();
     }

@@ -5,7 +5,7 @@ namespace Dynamo.Bench.Processes;
 /// <summary>Cumulative resource use of processes; subtract two readings to get the use between them.</summary>
 internal sealed record Counters(TimeSpan NodeCpu, TimeSpan ClientCpu, TimeSpan MachineCpu, TimeSpan Time)
 {
-    private const double TicksPerSecond = 100;
+    public const double TicksPerSecond = 100;
 
     public static Counters Read(IReadOnlyList<int> nodes, int client) => new(
         nodes.Aggregate(TimeSpan.Zero, (sum, node) => sum + CpuOf(node)), CpuOf(client), MachineBusy(),

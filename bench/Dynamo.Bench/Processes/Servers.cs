@@ -10,8 +10,10 @@ internal static class Servers
     /// <summary>Prints the servers' process ids and addresses, waits for the end of the input, and ends them.</summary>
     /// <param name="start">Starts them in the temporary folder, enters each in the list, and returns their addresses when all are ready.</param>
     /// <param name="restart">Carries out an order, which is a line of the input: starts one more server in that folder, or one of them again. Its process id and address are printed.</param>
+    /// <param name="shutDown">Lets a server clean up before it is killed.</param>
     public static async Task HoldAsync(
-        Func<string, List<Process>, Task<IEnumerable<string>>> start, TextReader input, TextWriter output, Func<string, string, Task<(Process Server, string Address)>>? restart = null)
+        Func<string, List<Process>, Task<IEnumerable<string>>> start, TextReader input, TextWriter output,
+        Func<string, string, Task<(Process Server, string Address)>>? restart = null, Action<Process>? shutDown = null)
     {
         // The terminal's Ctrl-C is for the driver; this process ends with its input, after the servers.
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => signal.Cancel = true);
@@ -33,6 +35,7 @@ internal static class Servers
         }
         finally
         {
+            if (shutDown is not null) servers.ForEach(shutDown);
             EndAll(servers);
             Directory.Delete(folder, recursive: true);
         }
@@ -61,7 +64,7 @@ internal static class Servers
     {
         try
         {
-            server.Kill();
+            server.Kill(entireProcessTree: true);
             server.WaitForExit(5000);
         }
         catch (Exception e) when (e is InvalidOperationException or Win32Exception)

@@ -1,7 +1,5 @@
 using System.Net;
 using Dynamo.Bench.Load;
-using Dynamo.Client.Admin;
-using Dynamo.Core.Membership;
 
 namespace Dynamo.Bench.Product;
 
@@ -10,7 +8,7 @@ internal sealed class HttpTarget(HttpClient[] nodes) : ITarget
 {
     public static async Task<ITarget> ConnectAsync(string[] contacts, bool isBatched)
     {
-        var urls = await UrlsAsync(contacts);
+        var urls = await HttpKeys.UrlsOfAsync(contacts);
         var nodes = urls.Select(url => new HttpClient(new SocketsHttpHandler { UseProxy = false })
         {
             BaseAddress = new Uri($"{url}/buckets/default/"),
@@ -27,13 +25,6 @@ internal sealed class HttpTarget(HttpClient[] nodes) : ITarget
     {
         foreach (var node in nodes) node.Dispose();
         return ValueTask.CompletedTask;
-    }
-
-    private static async Task<string[]> UrlsAsync(string[] contacts)
-    {
-        await using var admin = DynamoAdmin.Open();
-        return await Task.WhenAll(contacts.Select(async contact =>
-            (await admin.StatusAsync(NodeAddress.Parse(contact), TimeSpan.FromSeconds(30))).Http));
     }
 
     private static async Task CheckAsync(Task<HttpResponseMessage> request)

@@ -1,0 +1,68 @@
+using System.Diagnostics;
+using Dynamo.Bench.Large;
+
+namespace Dynamo.Bench.Rivals;
+
+/// <summary>Measures loaded systems in turns, and prints the rows of `rivals`.</summary>
+internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int rounds)
+{
+    private static readonly TimeSpan LoneTurn = TimeSpan.FromSeconds(1);
+
+    private readonly Dictionary<LoadedSystem, Contender> _contenderOf = contenders.ToDictionary(c => c.System);
+    private readonly Turns _turns = new([.. contenders.Select(contender => contender.System)]);
+
+    /// <returns>The rates, for the chart.</returns>
+    public async Task<IReadOnlyList<ChartBar>> RunAsync(IEnumerable<RivalsRow> rows)
+    {
+        var bars = new List<ChartBar>();
+        _turns.Begin();
+        foreach (var contender in contenders) contender.System.WarmPageCache();
+        _turns.Row("Keys", system => $"{system.Keys:N0}");
+        foreach (var row in rows)
+        {
+            if (row.IsLone) await MeasureLatencyAsync(row);
+            else bars.AddRange(await MeasureRateAsync(row));
+        }
+        _turns.Row("Requests that were retried", system => system.Retries);
+        return bars;
+    }
+
+    private async Task<IEnumerable<ChartBar>> MeasureRateAsync(RivalsRow row)
+    {
+        var measured = contenders.Where(row.AppliesTo).ToArray();
+        var turns = new Turns([.. measured.Select(contender => contender.System)]);
+        // Sessions expire, so they are loaded only now.
+        if (row.NeedsCache) await turns.EachAsync(system => _contenderOf[system].LoadSessionsAsync());
+        // The warm-up.
+        await turns.TakeAsync([0], (system, _) => RunTurnAsync(system));
+        var phases = await turns.RepeatAsync(RunTurnAsync, rounds);
+        _turns.Row(row.Title, system => $"{phases.GetValueOrDefault(system)}");
+        return measured.Select(c => new ChartBar(row.Title, c.Title, phases[c.System].PerSecond.Median));
+
+        Task<Throughput> RunTurnAsync(LoadedSystem system) =>
+            system.RunForAsync(Turns.Turn, key => row.Request(_contenderOf[system], key));
+    }
+
+    private async Task MeasureLatencyAsync(RivalsRow row)
+    {
+        var medians = contenders.ToDictionary(contender => contender.System, _ => new List<double>());
+        for (var turn = 0; turn < Spread.Repeats * rounds; turn++)
+            await _turns.EachAsync(async system => medians[system].Add(await MedianMsAsync(system, row)));
+        _turns.Row(row.Title, system => Spread.Of(medians[system]).Format(ms => $"{ms:0.00}"));
+    }
+
+    private async Task<double> MedianMsAsync(LoadedSystem system, RivalsRow row)
+    {
+        var latencies = new List<double>();
+        var usual = system.InFlight;
+        system.InFlight = 1;
+        await system.RunForAsync(LoneTurn, async key =>
+        {
+            var began = Stopwatch.GetTimestamp();
+            await row.Request(_contenderOf[system], key);
+            latencies.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+        });
+        system.InFlight = usual;
+        return Spread.Of(latencies).Median;
+    }
+}
