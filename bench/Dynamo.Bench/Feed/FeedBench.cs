@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Dynamo.Bench.Large;
+using Dynamo.Bench.Load;
 using Dynamo.Client;
 
 namespace Dynamo.Bench.Feed;
@@ -35,13 +35,10 @@ internal sealed record FeedBench(
     public async Task<string> MeasureDelaysAsync(Func<int, Task<TimeSpan?>> write)
     {
         var perPhase = (int)(Rate * Rounds * Turns.Turn.TotalSeconds);
-        var (writes, clock) = (new List<Task<TimeSpan?>>(), Stopwatch.StartNew());
         // Half a phase is the warm-up.
         var (warmUp, count) = (perPhase / 2, (perPhase / 2) + (Spread.Repeats * perPhase));
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(1));
-        while (writes.Count < count && await timer.WaitForNextTickAsync(Cancellation))
-            while (writes.Count < Math.Min(count, clock.Elapsed.TotalSeconds * Rate)) writes.Add(write(writes.Count));
-        var phases = (await Task.WhenAll(writes))[warmUp..].Chunk(perPhase)
+        var delays = await FixedRate.RunAsync(Rate, count, write, Cancellation);
+        var phases = delays[warmUp..].Chunk(perPhase)
             .Select(phase => phase.OfType<TimeSpan>().Select(delay => delay.TotalMilliseconds).Order().ToArray()).ToArray();
         return $"p50 {Percentile(50)} ms, p99 {Percentile(99)} ms";
 

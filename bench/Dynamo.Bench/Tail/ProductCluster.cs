@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Dynamo.Bench.Compare;
 using Dynamo.Bench.Processes;
+using Dynamo.Bench.Product;
 
 namespace Dynamo.Bench.Tail;
 
@@ -10,6 +11,7 @@ internal sealed class ProductCluster(Build build, string folder, int nodes, Canc
     : TailCluster(folder, nodes, cancellation)
 {
     private const int FirstHttpPort = FirstPort + 100;
+    private const int MemoryMiB = 1024;
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(3) };
     private double _keys;
     private double? _usualShare;
@@ -50,25 +52,8 @@ internal sealed class ProductCluster(Build build, string folder, int nodes, Canc
 
     protected override ProcessStartInfo CommandOf(int node)
     {
-        var config = $"{DataOf(node)}.conf";
-        File.WriteAllText(config, $$"""
-            dynamo {
-              node.name = n{{node + 1}}
-              cluster {
-                name = tail
-                founders = [{{string.Join(", ", Enumerable.Range(1, Nodes).Select(n => $"n{n}"))}}]
-                seeds = [{{string.Join(", ", Addresses.Select(address => $"\"{address}\""))}}]
-              }
-              memory = 1GiB
-              storage.data-dir = "{{DataOf(node)}}"
-              http.port = {{FirstHttpPort + node}}
-            }
-            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{FirstPort + node}} }
-            """);
-        var start = Tool.Redirected(Path.Combine(build.Path, "host", "dynamo-host"), ["--config", config]);
-        // As `dynamo up` does.
-        start.Environment.TryAdd("DOTNET_GCgen0size", "0x4000000");
-        return start;
+        HostPorts[] ports = [.. Enumerable.Range(0, Nodes).Select(n => new HostPorts(FirstPort + n, FirstHttpPort + n))];
+        return new HostCommands(build.Path, "tail", MemoryMiB, ports).Of(node, DataOf(node));
     }
 
     protected override async Task<bool> IsReadyAsync()
