@@ -2,6 +2,7 @@ using System.CommandLine;
 using Dynamo.Bench.Compare;
 using Dynamo.Bench.Floor;
 using Dynamo.Bench.Load;
+using Dynamo.Bench.Paper;
 using Dynamo.Bench.Processes;
 using Dynamo.Bench.Product;
 using Dynamo.Bench.Rivals;
@@ -20,11 +21,13 @@ internal static class ChildCommands
         var engine = new Option<string>("--engine") { DefaultValueFactory = _ => "memory" };
         var memory = new Option<int>("--memory");
         var nodes = new Option<int>("--nodes");
+        var setting = new Option<string?>("--set");
 
-        var node = new Command("node") { system, valueBytes, build, engine, memory, nodes };
+        var node = new Command("node") { system, valueBytes, build, engine, memory, nodes, setting };
         node.Hidden = true;
         node.SetAction((parsed, _) => NodeAsync(parsed.GetValue(system)!, parsed.GetValue(valueBytes),
-            parsed.GetValue(build)!, parsed.GetValue(engine)!, parsed.GetValue(memory), parsed.GetValue(nodes)));
+            parsed.GetValue(build)!, parsed.GetValue(engine)!, parsed.GetValue(memory), parsed.GetValue(nodes),
+            parsed.GetValue(setting)));
         yield return node;
 
         var client = new Command("client") { system, addresses, valueBytes, build };
@@ -34,12 +37,14 @@ internal static class ChildCommands
         yield return client;
     }
 
-    private static Task NodeAsync(string system, int valueBytes, string build, string engine, int memoryMiB, int nodes)
+    private static Task NodeAsync(
+        string system, int valueBytes, string build, string engine, int memoryMiB, int nodes, string? setting)
     {
         if (Rival.Find(system) is { } rival) return rival.HoldAsync(memoryMiB, Console.In, Console.Out);
         switch (system)
         {
-            case "dynamo": return ProductNodes.RunAsync(build, engine, memoryMiB, Console.In, Console.Out, nodes);
+            case "dynamo": return ProductNodes.RunAsync(build, engine, memoryMiB, setting, Console.In, Console.Out, nodes);
+            case RelayedNodes.SystemName: return RelayedNodes.RunAsync(build, memoryMiB, nodes, Console.In, Console.Out);
             case Etcd.Name: return EtcdNodes.RunAsync(Console.In, Console.Out);
             default:
                 using (var rocksDb = new BareRocksDb(valueBytes, (long)memoryMiB << 20))

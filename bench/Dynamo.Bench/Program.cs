@@ -6,6 +6,7 @@ using Dynamo.Bench.Compare;
 using Dynamo.Bench.Disk;
 using Dynamo.Bench.Feed;
 using Dynamo.Bench.Large;
+using Dynamo.Bench.Paper;
 using Dynamo.Bench.Ranges;
 using Dynamo.Bench.Registers;
 using Dynamo.Bench.Rivals;
@@ -22,6 +23,7 @@ var root = new RootCommand("Measures the product beside other stores, bare Rocks
     LargeCommand.Create(), CompareCommand.Create(), TailCommand.Create(), TailCommand.CreateChildCommand(),
     DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(), SoakCommand.Create(), AccessCommand.Create(),
     CodecCommand.Create(), RegistersCommand.Create(), WarmUpCommand.Create(), RivalsCommand.Create(),
+    PaperCommand.Create(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 

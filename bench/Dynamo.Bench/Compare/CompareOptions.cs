@@ -14,6 +14,9 @@ internal sealed record Build(string? Label, string Path)
 
     public int Nodes { get; init; } = ProductNodes.Nodes;
 
+    /// <summary>A setting of all nodes, as KEY=VALUE; null: none.</summary>
+    public string? Setting { get; init; }
+
     /// <summary>Added to each fsync of the servers, as on a network disk.</summary>
     public int SyncDelayMs { get; init; }
 

@@ -161,6 +161,7 @@ internal sealed class Peer : IAsyncDisposable
     private async Task<string[]> StartProductAsync(Build build, string engine, CancellationToken cancellation)
     {
         string[] words = ["node", "dynamo", "--engine", engine, .. OptionsOf(build)];
+        if (build.Setting is { } setting) words = [.. words, "--set", setting];
         var addresses = await StartServersAsync(words, cancellation);
         return ["dynamo", .. addresses, "--build", build.Path];
     }

@@ -19,11 +19,13 @@ internal static class ProductNodes
     public const int Nodes = 3;
     private const int Tries = 3;
 
+    /// <param name="setting">A setting of all nodes, as KEY=VALUE; null: none.</param>
     public static Task RunAsync(
-        string build, string engine, int memoryMiB, TextReader input, TextWriter output, int count) => Servers.HoldAsync(
+        string build, string engine, int memoryMiB, string? setting, TextReader input, TextWriter output,
+        int count) => Servers.HoldAsync(
         async (folder, nodes) =>
         {
-            await StartAsync(build, engine, memoryMiB, count, folder);
+            await StartAsync(build, engine, memoryMiB, setting, count, folder);
             var cluster = await ReadAsync(folder);
             nodes.AddRange(cluster.Select(node => Process.GetProcessById(node.ProcessId)));
             return cluster.Select(node => node.Address);
@@ -62,11 +64,13 @@ internal static class ProductNodes
     }
 
     // Retries, since a free port may be taken before a node binds it.
-    private static async Task StartAsync(string build, string engine, int memoryMiB, int count, string folder)
+    private static async Task StartAsync(
+        string build, string engine, int memoryMiB, string? setting, int count, string folder)
     {
         // The default engine differs between builds.
         string[] choice = engine == "durable" ? [] : ["--engine", engine];
         if (memoryMiB > 0) choice = [.. choice, "--set", $"dynamo.memory={memoryMiB}MiB"];
+        if (setting is not null) choice = [.. choice, "--set", setting];
         for (var attempt = 1; ; attempt++)
         {
             try
