@@ -256,7 +256,7 @@ internal sealed class LinearizableRequests(RequestContext context)
         var others = hadTurn ? route.Remove(view.Self) : route;
         if (!call.Request.IsForwarded && !others.IsEmpty) Forward(call, others);
         else if (!view.State.Ring.IsSettled || !electorate.Coordinators.Contains(view.Self)) AwaitCoordinator(call);
-        else Refuse(call, $"node {view.Self} cannot coordinate the key: its store is refilling, full or failing");
+        else Refuse(call, $"node {view.Self} cannot coordinate the key: its store is refilling, full, stalled or failing");
     }
 
     private void Forward(ClientCall call, IEnumerable<NodeId> nodes)
