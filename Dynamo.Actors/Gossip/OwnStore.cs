@@ -63,7 +63,10 @@ internal sealed class OwnStore
     private OwnHistory Own => _recovery.HistoryOf(_node.State, Lifecycle, _engine.Gaps);
 
     private StoreFacts Facts =>
-        new(_engine.Store, _engine.Gaps, _engine.IsVolatile, _engine.IsCopy, _engine.SetAside > 0);
+        new(_engine.Store, _engine.Gaps, _engine.IsVolatile, _engine.IsCopy, _engine.SetAside > 0)
+        {
+            HasRecords = _engine.Figures.Keys > 0,
+        };
 
     private long WallMs => _time.Now.ToUnixTimeMilliseconds();
 

@@ -8,7 +8,10 @@ namespace Dynamo.Core.Disasters;
 /// <summary>What the storage engine says about its store at the time of an event.</summary>
 /// <param name="IsVolatile">The memory engine, whose stores never come back.</param>
 /// <param name="IsCopy">This process has found the operator's file is-a-copy.</param>
-internal readonly record struct StoreFacts(StoreId Id, StoreGaps Gaps, bool IsVolatile, bool IsCopy, bool HasSetAside);
+internal readonly record struct StoreFacts(StoreId Id, StoreGaps Gaps, bool IsVolatile, bool IsCopy, bool HasSetAside)
+{
+    public bool HasRecords { get; init; }
+}
 
 /// <summary>
 /// An input of <see cref="StoreLifecycle"/>. Each comes with a cluster state, by default the node's own.

@@ -1,5 +1,6 @@
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -36,7 +37,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     // A store that was undecided has learned that another store has run in the node's name.
     private bool HasPredecessor { get; init; }
 
-    // The store was opened empty, or before the end of its refill, and has taken no peer's history since.
+    // The store was opened empty, or before its refill had brought a record, and has taken no peer's history since.
     private bool IsBlank { get; init; }
 
     private int EmptyRoundsLeft { get; init; }
@@ -71,7 +72,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         {
             IsDurable = !facts.IsVolatile,
             WasUndecided = facts.Gaps.IsUndecided,
-            IsBlank = facts.Gaps.IsUndecided || PossibleLoss.IsReplaced(saved, self),
+            IsBlank = facts.Gaps.IsUndecided || (PossibleLoss.IsReplaced(saved, self) && !facts.HasRecords),
             OwesCopyMark = facts.IsCopy && saved.Links.PeersOf(site).Any(),
             OwesClaim = !ClaimsOf(saved).Contains(self.Name),
             IsFlaggedReplaced = PossibleLoss.IsReplaced(saved, self),
@@ -86,7 +87,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
             this,
             IsFreshCopy ? RollCalls.Forget(state) : state,
             facts.IsCopy ? StoreEffect.SaveAnswers : StoreEffect.None),
-        StoreEvent.FormerLifeMet => new(this with { HasPredecessor = true }, state),
+        StoreEvent.FormerLifeMet => new(HasRecovered(state) ? this : this with { HasPredecessor = true }, state),
         StoreEvent.HistoryTaken => new(this with { IsBlank = false }, state),
         StoreEvent.Merged merge => Compare(merge, state, facts, wallMs),
         StoreEvent.Proposed proposed => Judge(proposed.Own, state),
@@ -129,6 +130,10 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         HasMerged || state.Present.Count() == 1 ? new RollCalls(state).BeginRecovery(Answers.Founding, wallMs) : null;
 
     // ---- first store or replacement
+
+    // Only a disk from before the recovery can still know a predecessor of such a store, and it must cause no refill.
+    private bool HasRecovered(ClusterState state) =>
+        !IsBlank && (RingRecovery.Of(state).Epoch != 0 || !new RollCalls(state).Floors.IsEmpty);
 
     private StoreStep Decide(ClusterState state, StoreFacts facts)
     {

@@ -32,6 +32,7 @@ public sealed class StoreLifecycleTests
         {
             case ["memory"]: _isVolatile = true; break;
             case ["has-set-aside"]: _hasSetAside = true; break;
+            case ["has-records"]: _node = _node with { Facts = _node.Facts with { HasRecords = true } }; break;
             case ["snapshot"]: _disk = _cluster; break;
             case ["writes", var how]: _node = _node with { FailsWrites = how == "fail" }; break;
             default: _cluster = Changed(_cluster, words); break;

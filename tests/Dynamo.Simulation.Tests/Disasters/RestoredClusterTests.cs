@@ -39,6 +39,21 @@ public sealed class RestoredClusterTests
         });
 
     [Fact]
+    public void A_refused_volume_makes_no_member_refill_although_it_knows_later_lives_of_them() => Run((restored, site) =>
+    {
+        var (cluster, old) = (site.Cluster, site.Cluster.Nodes[2]);
+        cluster.Run(restored.StartRestore(merges: false), Limit);
+        site.Work(4);
+
+        restored.StartOnVolume(old);
+        site.Wait(12);
+
+        Assert.Contains($"node {old.Id} serves no requests", restored.Operator.Status, StringComparison.Ordinal);
+        Assert.All(cluster.Members.Where(node => node != old), node => Assert.True(node.Engine!.Gaps.IsEmpty));
+        Assert.Contains(site.Look(), key => key.IsReadable);
+    }, restartsBeforeLoss: 3);
+
+    [Fact]
     public void The_new_roll_calls_begin_once_and_cost_no_request() => Run((restored, site) =>
     {
         var (cluster, client) = (site.Cluster, site.Cluster.Client("load", resendsPuts: false));
@@ -101,10 +116,19 @@ public sealed class RestoredClusterTests
         Assert.All(cluster.Members, node => Assert.Equal(feed, node.State.FeedOf("orders")));
     });
 
-    private static void Run(Action<RestoredCluster, DisasterSite> test) => OwnThread.Run(() =>
+    private static void Run(Action<RestoredCluster, DisasterSite> test, int restartsBeforeLoss = 0) => OwnThread.Run(() =>
     {
         using var cluster = new SimCluster(new SimWorld(1), DisasterSite.OptionsOf(nodes: 3, hasSingle: false));
         cluster.AwaitFounding();
+        for (var restarts = 0; restarts < restartsBeforeLoss; restarts++)
+        {
+            foreach (var node in cluster.Members.ToArray())
+            {
+                cluster.Kill(node, losesTail: false);
+                cluster.Start(node);
+                cluster.World.RunFor(TimeSpan.FromSeconds(3));
+            }
+        }
         var restored = new RestoredCluster(cluster);
         test(restored, restored.Site);
         Assert.Empty(restored.Site.Ledger.Violations);
