@@ -50,9 +50,29 @@ public sealed class HungDiskTests
             range => primaries[1].Engine!.Gaps.Overlaps(range.First, range.Last));
     });
 
-    // The pause keeps the coordinator's timers from ending the put at its deadline.
+    // Overdue requests are swept only now and then, so some of these commits end between the deadline and the sweep.
     [Fact]
     public void An_acknowledgement_after_the_deadline_completes_no_quorum() => Run(stage =>
+    {
+        const int Puts = 20;
+        var timeout = TimeSpan.FromMilliseconds(100);
+        var replies = new List<ClientReply>();
+        stage.Await(stage.Client.PutAsync("warm", Bytes("1"), DynamoContext.None));
+        stage.Cluster.World.Arrived += (_, message) => replies.AddRange((message as ClientReplies)?.Replies ?? []);
+
+        for (var put = 1; put <= Puts; put++)
+        {
+            foreach (var node in stage.Cluster.Nodes) node.Disk.Stall = timeout + TimeSpan.FromMilliseconds(put);
+            _ = stage.Client.TryPutAsync($"late{put}", Bytes("1"), DynamoContext.None, new(Timeout: timeout));
+            stage.Pass(1.007);
+        }
+
+        Assert.Empty(replies.OfType<PutReply>());
+        Assert.Equal(Puts, replies.OfType<RequestFailed>().Count());
+    });
+
+    [Fact]
+    public void A_coordinator_that_is_paused_beyond_the_deadline_fails_the_put() => Run(stage =>
     {
         var world = stage.Cluster.World;
         var replies = new List<ClientReply>();
