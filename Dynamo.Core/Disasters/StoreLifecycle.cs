@@ -37,7 +37,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     // A store that was undecided has learned that another store has run in the node's name.
     private bool HasPredecessor { get; init; }
 
-    // The store was opened empty, or before its refill had brought a record, and has taken no peer's history since.
+    // The store was opened empty, or during its refill with nothing to defend, and has taken no peer's history since.
     private bool IsBlank { get; init; }
 
     private int EmptyRoundsLeft { get; init; }
@@ -72,7 +72,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         {
             IsDurable = !facts.IsVolatile,
             WasUndecided = facts.Gaps.IsUndecided,
-            IsBlank = facts.Gaps.IsUndecided || (PossibleLoss.IsReplaced(saved, self) && !facts.HasRecords),
+            IsBlank = facts.Gaps.IsUndecided || (PossibleLoss.IsReplaced(saved, self) && !MayDefend(saved, facts)),
             OwesCopyMark = facts.IsCopy && saved.Links.PeersOf(site).Any(),
             OwesClaim = !ClaimsOf(saved).Contains(self.Name),
             IsFlaggedReplaced = PossibleLoss.IsReplaced(saved, self),
@@ -130,6 +130,11 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         HasMerged || state.Present.Count() == 1 ? new RollCalls(state).BeginRecovery(Answers.Founding, wallMs) : null;
 
     // ---- first store or replacement
+
+    // A refilling store must not bring its records into a later history. But each recovery begins roll calls, so a state
+    // with a recovery and no call is that of a marked copy, which has no history to pass on.
+    private static bool MayDefend(ClusterState saved, StoreFacts facts) =>
+        facts.HasRecords && RingRecovery.Of(saved).Epoch == 0;
 
     // Only a disk from before the recovery can still know a predecessor of such a store, and it must cause no refill.
     private bool HasRecovered(ClusterState state) =>
