@@ -4,7 +4,7 @@ using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Known;
 
-/// <summary>Scripts for faults of stores that are found to be old.</summary>
+/// <summary>Scripts for faults of stores that are lost, or found to be old.</summary>
 internal static class DisasterScripts
 {
     /// <summary>Akka.Remote's own delivery has cached the coordinator that a node stops when it sets its records aside.</summary>
@@ -23,6 +23,39 @@ internal static class DisasterScripts
         site.DeleteAll();
         site.Cluster.World.Network.Heal();
     });
+
+    /// <summary>Two nodes lose their disks, with the writes that they took while they were cut off from the third.</summary>
+    public static SimulationRun LoseNewDiskInPartition()
+    {
+        var world = new SimWorld(3);
+        using var cluster = new SimCluster(world, DisasterSite.OptionsOf(nodes: 3, hasSingle: false));
+        var site = DisasterSite.Open(cluster);
+        site.Work(2);
+        var (survivor, lost) = (cluster.Nodes[0], cluster.Members.Skip(1).ToArray());
+        foreach (var node in lost) world.Network.Cut(survivor.Id.Name, node.Id.Name);
+        site.Work(2);
+        StartEmpty(cluster, lost);
+        site.Wait(0.5);
+
+        world.Network.Heal();
+        cluster.Hazards.Add(Hazard.NewDiskLostInPartition);
+        StartEmpty(cluster, lost[..1]);
+        site.Wait(8);
+        site.Settle();
+
+        site.Ledger.JudgeStatus(site.Look(), new DisasterOperator(site).Status);
+        return Simulation.Summary(world, new History(cluster.Shape.Buckets, () => 0), site.Ledger.Violations);
+    }
+
+    private static void StartEmpty(SimCluster cluster, SimNode[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            cluster.Kill(node, losesTail: false);
+            node.Disk.Wipe();
+        }
+        foreach (var node in nodes) cluster.Start(node);
+    }
 
     // The nodes start on old disks, cut off from the others.
     private static SimulationRun RollBack(int nodes, bool hasFastPath, Action<DisasterSite> act)
