@@ -55,7 +55,7 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
         Wait(6);
         work();
         var restarted = Array.FindAll(shuffled[strays.Length..], _ => random.Next(2) == 0);
-        Swap(restarted, _ => { });
+        cluster.SwapDisks(restarted, _ => { });
         Wait(random.Next(4, 16));
         var found = Judge();
         PutVolumesBack();
@@ -73,7 +73,7 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
         var volumes = new Dictionary<SimNode, Action>();
         // Roll calls also wait for a node whose join was staged.
         SimNode[] all = [.. cluster.Members];
-        Swap(all, node =>
+        cluster.SwapDisks(all, node =>
         {
             volumes[node] = node.Disk.Copy(isMarked: false);
             (restores ? node.Disk.Wipe : node.Disk.Copy(isMarked: true))();
@@ -88,7 +88,7 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
         var minCall = isYoung ? 1 : RollStamp.MaxLag + 1;
         Serve(until: () => _members.Select(StampOf).All(stamp => stamp.Call >= minCall && stamp.Founding > founding));
         _stopgapFounding = StampOf(_members[0]).Founding;
-        Swap(all, node =>
+        cluster.SwapDisks(all, node =>
         {
             _stopgapDisks[node] = node.Disk.Copy(isMarked: false);
             volumes[node]();
@@ -97,7 +97,7 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
     }
 
     /// <summary>Starts the nodes on their disks of the stopgap.</summary>
-    public void Stray(params SimNode[] nodes) => Swap(nodes, node =>
+    public void Stray(params SimNode[] nodes) => cluster.SwapDisks(nodes, node =>
     {
         _detachedVolumes[node] = node.Disk.Copy(isMarked: false);
         _stopgapDisks[node]();
@@ -112,13 +112,13 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
             cluster.World.Network.Cut(node.Id.Name, other.Id.Name);
         // Its cure is another start without a disk.
         _detachedVolumes[node] = node.Disk.Wipe;
-        Swap([node], _ => node.Disk.Wipe());
+        cluster.StartEmpty(node);
         Assert.True(cluster.World.RunUntil(() => StampOf(node).Founding == _stopgapFounding, DisasterSite.Limit));
     }
 
     public void PutVolumesBack()
     {
-        Swap([.. _detachedVolumes.Keys], node => _detachedVolumes[node]());
+        cluster.SwapDisks([.. _detachedVolumes.Keys], node => _detachedVolumes[node]());
         _detachedVolumes.Clear();
     }
 
@@ -169,13 +169,6 @@ internal sealed class AbandonedRecovery(SimCluster cluster, string name = "stopg
     {
         var put = await _client.PutAsync(key, new byte[1], DynamoContext.None);
         return await _client.DeleteAsync(key, put.Context);
-    }
-
-    private void Swap(SimNode[] nodes, Action<SimNode> changeDisk)
-    {
-        foreach (var node in nodes) cluster.Kill(node, losesTail: false);
-        foreach (var node in nodes) changeDisk(node);
-        foreach (var node in nodes) cluster.Start(node);
     }
 
     private void Wait(double seconds) => cluster.World.RunFor(TimeSpan.FromSeconds(seconds));

@@ -31,9 +31,7 @@ internal sealed class RestoredCluster
         // The restore brings back the keys that were deleted since the backup.
         Site.AllowRevivals();
         _volumes = cluster.Members.ToDictionary(node => node, node => node.Disk.Copy(isMarked: false));
-        foreach (var node in _volumes.Keys) cluster.Kill(node, losesTail: false);
-        foreach (var node in _volumes.Keys) node.Disk.Wipe();
-        foreach (var node in _volumes.Keys) cluster.Start(node);
+        cluster.StartEmpty([.. _volumes.Keys]);
         Site.Wait(8);
     }
 

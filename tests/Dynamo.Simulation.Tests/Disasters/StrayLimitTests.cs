@@ -77,7 +77,7 @@ public sealed class StrayLimitTests
         cluster.Run(restored.StartRestore(merges: false), DisasterSite.Limit);
         site.Work(16);
         cluster.World.StallsRepair = true;
-        StartEmpty(cluster, refilling);
+        cluster.StartEmpty(refilling);
         site.Wait(4);
 
         // A node that has met a majority since its start would go on serving.
@@ -91,18 +91,11 @@ public sealed class StrayLimitTests
         var client = cluster.Client("late", resendsPuts: false);
         var putting = client.PutAsync("k", new byte[1], DynamoContext.None);
         Assert.False(cluster.Run(DynamoResult.OfAsync(putting), DisasterSite.Limit).IsDone);
-        StartEmpty(cluster, old);
+        cluster.StartEmpty(old);
         site.Settle();
         cluster.Finish(client.PutAsync("cured", new byte[1], DynamoContext.None));
         Assert.Empty(site.Ledger.Violations);
     });
-
-    private static void StartEmpty(SimCluster cluster, SimNode node)
-    {
-        cluster.Kill(node, losesTail: false);
-        node.Disk.Wipe();
-        cluster.Start(node);
-    }
 
     private static void Run(SimOptions options, Action<DisasterSite, AbandonedRecovery> test) => OwnThread.Run(() =>
     {

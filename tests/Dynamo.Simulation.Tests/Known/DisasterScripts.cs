@@ -34,27 +34,17 @@ internal static class DisasterScripts
         var (survivor, lost) = (cluster.Nodes[0], cluster.Members.Skip(1).ToArray());
         foreach (var node in lost) world.Network.Cut(survivor.Id.Name, node.Id.Name);
         site.Work(2);
-        StartEmpty(cluster, lost);
+        cluster.StartEmpty(lost);
         site.Wait(0.5);
 
         world.Network.Heal();
         cluster.Hazards.Add(Hazard.NewDiskLostInPartition);
-        StartEmpty(cluster, lost[..1]);
+        cluster.StartEmpty(lost[0]);
         site.Wait(8);
         site.Settle();
 
         site.Ledger.JudgeStatus(site.Look(), new DisasterOperator(site).Status);
         return Simulation.Summary(world, new History(cluster.Shape.Buckets, () => 0), site.Ledger.Violations);
-    }
-
-    private static void StartEmpty(SimCluster cluster, SimNode[] nodes)
-    {
-        foreach (var node in nodes)
-        {
-            cluster.Kill(node, losesTail: false);
-            node.Disk.Wipe();
-        }
-        foreach (var node in nodes) cluster.Start(node);
     }
 
     // The nodes start on old disks, cut off from the others.

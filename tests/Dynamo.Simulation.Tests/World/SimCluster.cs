@@ -193,6 +193,16 @@ public sealed class SimCluster : IDisposable
         World.Note($"kill {node.Id}");
     }
 
+    /// <summary>Kills all these nodes, changes their disks, and starts them again.</summary>
+    public void SwapDisks(SimNode[] nodes, Action<SimNode> changeDisk)
+    {
+        foreach (var node in nodes) Kill(node, losesTail: false);
+        foreach (var node in nodes) changeDisk(node);
+        foreach (var node in nodes) Start(node);
+    }
+
+    public void StartEmpty(params SimNode[] nodes) => SwapDisks(nodes, node => node.Disk.Wipe());
+
     /// <summary>
     /// Stops a node in order, as its host does: it hands off, its actors end, then its store finishes pending writes
     /// and closes.
