@@ -144,10 +144,9 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     {
         var gaps = facts.Gaps;
         if (!WasUndecided || !gaps.IsNewStore) return new(this, state);
-        var wasRestarted = gaps.IsUndecided && Saved.Members.ContainsKey(Self);
         // A sole founder would refill from nobody, and report a loss. Its peers' entries come with their ring.
         if (!gaps.IsUndecided && state.Members.Count == 1) return new(this, state);
-        if (HasPredecessor || (wasRestarted && UndecidedStores.MayHavePredecessor(Saved, state, Self, facts.Id)))
+        if (HasPredecessor || (gaps.IsUndecided && UndecidedStores.MayHavePredecessor(Saved, state, Self, facts.Id)))
         {
             // A small store may be refilled before any round has seen its gap.
             return new(this with { HasPredecessor = true, EmptyRoundsLeft = EmptyRounds }, state, StoreEffect.OpenGap);
@@ -185,6 +184,8 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         var lacksWrites = isSuperseded || HasFoundedAgain(merge, merged);
         if (IsDurable && (isFirst || isOld) && PossibleLoss.WasAcceptedWithout(own, merged))
             merged = PossibleLoss.Record(merged, $"returned {Self} {wallMs}");
+        if (IsDurable && ShowsSecondFounding(own, merged, facts.Gaps))
+            merged = PossibleLoss.Record(merged, $"founded {own.Header.FoundingId}");
         var next = this with { HasMerged = true };
         if (isOld) return new(next, merged);
         if (!lacksWrites) return CorrectFlags(new(next, merged), facts);
@@ -206,6 +207,18 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         // The peer may have adopted this store's founding id already.
         return merged.Entries.All(EntryTag.FirstStore).Any(
             claim => NodeOf(claim.Name) == Self.Name && claim.Name != ClaimOf(founding));
+    }
+
+    // Two known members had stores in an earlier founding, and one of them has passed for a first store again. The other
+    // may never claim to be first, because its new store was lost too.
+    private bool ShowsSecondFounding(ClusterState own, ClusterState merged, StoreGaps gaps)
+    {
+        // Include the claim that this store has yet to make.
+        var known = gaps.IsUndecided ? own : own with { Entries = Claim(own, gaps) };
+        var earlier = merged.Entries.All(EntryTag.FirstStore).Select(claim => claim.Name)
+            .Where(claim => !known.Entries[EntryTag.FirstStore, claim].IsOn && FoundingOf(claim) < own.Header.FoundingId)
+            .Select(NodeOf).Intersect(own.Members.Keys.Select(member => member.Name)).ToArray();
+        return earlier.Length >= 2 && earlier.Intersect(ClaimsOf(known)).Any();
     }
 
     // Another store has run in the node's name since this one, which therefore lacks writes.
@@ -292,6 +305,9 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         state.Entries.All(EntryTag.FirstStore).Select(claim => NodeOf(claim.Name));
 
     private static string NodeOf(string claim) => claim.Split(' ')[0];
+
+    // A malformed claim is of no earlier founding.
+    private static long FoundingOf(string claim) => long.TryParse(claim.Split(' ')[^1], out var id) ? id : long.MaxValue;
 
     private string ClaimOf(long founding) => $"{Self} {founding}";
 }

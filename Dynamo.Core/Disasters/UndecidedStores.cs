@@ -5,8 +5,8 @@ using Dynamo.Core.Versioning;
 namespace Dynamo.Core.Disasters;
 
 /// <summary>
-/// Decides for a new store that restarts before it knows whether it is its node's first. Peers then know the node in any
-/// case, so only the entries of other stores in its name prove a predecessor (docs/decisions/refills.md).
+/// Finds the predecessor of a new store by the entries of other stores in its node's name. Incarnations can miss one,
+/// because the new store raises its own when it restarts or is suspected (docs/decisions/refills.md).
 /// </summary>
 internal static class UndecidedStores
 {
@@ -19,7 +19,8 @@ internal static class UndecidedStores
     public static bool MayHavePredecessor(ClusterState saved, ClusterState state, NodeId node, StoreId store)
     {
         // Older nodes announce nothing.
-        if (!state.Ring.To.IsNone && state.Level < FeatureLevel.V0100) return true;
+        var wasRestarted = saved.Members.ContainsKey(node);
+        if (wasRestarted && !state.Ring.To.IsNone && state.Level < FeatureLevel.V0100) return true;
         var wasDecided = state.Entries[EntryTag.StoreReplaced, node.Name].Version > 0 || NamesIn(state, EntryTag.FirstStore).Any();
         return wasDecided || NamesIn(state, EntryTag.UndecidedStore)
             .Except(NamesIn(saved, EntryTag.UndecidedStore).Append(NameOf(node, store))).Any();

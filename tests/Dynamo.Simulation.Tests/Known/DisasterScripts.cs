@@ -24,8 +24,34 @@ internal static class DisasterScripts
         site.Cluster.World.Network.Heal();
     });
 
-    /// <summary>Two nodes lose their disks, with the writes that they took while they were cut off from the third.</summary>
-    public static SimulationRun LoseNewDiskInPartition()
+    /// <summary>One empty store is lost too. The other hears that it is suspected before it gets its cluster's state.</summary>
+    public static SimulationRun LoseNewDiskInPartition() => LoseTwoDisks((site, lost) =>
+    {
+        site.Wait(0.5);
+        site.Cluster.World.Network.Heal();
+        site.Cluster.StartEmpty(lost[0]);
+    });
+
+    /// <summary>One empty store is lost too. The other founds a ring with its successor, which refills from it.</summary>
+    public static SimulationRun FoundBesideLostNewDisk() => LoseTwoDisks((site, lost) =>
+    {
+        site.Wait(3);
+        site.Cluster.StartEmpty(lost[0]);
+        site.Wait(14);
+    });
+
+    /// <summary>The store that has founded the second ring is then lost as well.</summary>
+    public static SimulationRun LoseBothNewDisksInTurn() => LoseTwoDisks((site, lost) =>
+    {
+        site.Wait(3);
+        site.Cluster.StartEmpty(lost[0]);
+        site.Wait(14);
+        site.Cluster.StartEmpty(lost[1]);
+        site.Wait(6);
+    });
+
+    // Two founders lose their disks, with the writes that they took while they were cut off from the third.
+    private static SimulationRun LoseTwoDisks(Action<DisasterSite, SimNode[]> act)
     {
         var world = new SimWorld(3);
         using var cluster = new SimCluster(world, DisasterSite.OptionsOf(nodes: 3, hasSingle: false));
@@ -35,11 +61,9 @@ internal static class DisasterScripts
         foreach (var node in lost) world.Network.Cut(survivor.Id.Name, node.Id.Name);
         site.Work(2);
         cluster.StartEmpty(lost);
-        site.Wait(0.5);
 
+        act(site, lost);
         world.Network.Heal();
-        cluster.Hazards.Add(Hazard.NewDiskLostInPartition);
-        cluster.StartEmpty(lost[0]);
         site.Wait(8);
         site.Settle();
 

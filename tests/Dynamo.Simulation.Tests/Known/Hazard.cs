@@ -8,7 +8,4 @@ public enum Hazard
 
     /// <summary>A node loses its disk while a put's coordinator has a hung disk, and its third replica a slow one.</summary>
     RefillBesideTwoSlowDisks,
-
-    /// <summary>Two founders start empty in a network partition, and one loses its new disk before it meets the third.</summary>
-    NewDiskLostInPartition,
 }

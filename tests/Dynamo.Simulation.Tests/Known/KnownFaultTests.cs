@@ -53,6 +53,9 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         IndexScripts.DeclareUnderLastWriteWins,
         MemberScripts.JoinAfterMissedRollCalls,
         ContextScripts.WriteBesideUnseenReplacement,
+        DisasterScripts.LoseNewDiskInPartition,
+        DisasterScripts.FoundBesideLostNewDisk,
+        DisasterScripts.LoseBothNewDisksInTurn,
     ];
 
     /// <summary>Such scripts that take more than ten seconds.</summary>

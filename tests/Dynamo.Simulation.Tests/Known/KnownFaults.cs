@@ -34,10 +34,6 @@ internal static class KnownFaults
         // A plain put is spread before its coordinator's sync, and a comparison waits for no replica's sync.
         new("refill-misses-put-beside-two-slow-disks", HungDiskCourses.PutBesideTwoSlowDisks,
             Breaks(Hazard.RefillBesideTwoSlowDisks, Rule.StrictQuorums)),
-
-        // No node records that two stores were replaced at once. Seed 730292 of the disasters found it.
-        new("lost-writes-unreported-after-a-third-lost-disk", DisasterScripts.LoseNewDiskInPartition,
-            Breaks(Hazard.NewDiskLostInPartition, Rule.NothingHidden)),
     ];
 
     /// <returns>Null: the violation is new.</returns>
