@@ -345,8 +345,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             Meet(delta.From.Node, marks);
             SendDelta(marks, null);
         }
-        if (delta.Difference.Members.GetValueOrDefault(_self.Id)?.Incarnation > _self.Incarnation)
-            _store.On(new StoreEvent.FormerLifeMet());
+        if (delta.Difference.Members.GetValueOrDefault(_self.Id) is { } known) HearOwnIncarnation(known.Incarnation);
         var difference = _names.WithoutNamesake(delta.Difference);
         if (_store.Merge(delta.From.Node, SenderAddress, difference) is not { } merged) return;
         Change(merged);
@@ -370,6 +369,12 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         if (!_exchange.MeetsFormerLife(marks, _self.Id)) return;
         _store.On(new StoreEvent.FormerLifeMet());
         Refute(_self.Incarnation);
+    }
+
+    // Only a former life of this node can have had a higher incarnation.
+    private void HearOwnIncarnation(long incarnation)
+    {
+        if (incarnation > _self.Incarnation) _store.On(new StoreEvent.FormerLifeMet());
     }
 
     // ---- state
@@ -422,7 +427,11 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         }
     }
 
-    void IGossipNode.Refute(long incarnation) => Refute(incarnation);
+    void IGossipNode.Refute(long incarnation)
+    {
+        HearOwnIncarnation(incarnation);
+        Refute(incarnation);
+    }
 
     bool IGossipNode.IsUnreachable(NodeId peer) => _detection.Opinions.IsUnreachable(peer);
 

@@ -44,6 +44,28 @@ public sealed class RefillTests
         Assert.True(cluster.Run(client.GetAsync("k", One), Limit).IsFound);
     });
 
+    // At this level, as with the memory engine, only incarnations show that a store has a predecessor.
+    [Fact]
+    public void An_empty_node_that_refutes_the_suspicion_of_its_former_life_still_refills() => OwnThread.Run(() =>
+    {
+        var world = new SimWorld(3);
+        using var cluster = new SimCluster(world, new SimOptions(Nodes: 3, Overrides: SimOptions.OldestLevel));
+        var lost = cluster.Nodes.Skip(1).ToArray();
+        world.RunFor(TimeSpan.FromSeconds(5));
+        foreach (var node in lost) world.Network.Cut("n1", node.Id.Name);
+        world.RunFor(TimeSpan.FromSeconds(5));
+        world.StallsRepair = true;
+        cluster.StartEmpty(lost);
+        world.RunFor(TimeSpan.FromSeconds(0.5));
+
+        world.Network.Heal();
+        cluster.StartEmpty(lost[0]);
+        world.RunFor(TimeSpan.FromSeconds(10));
+
+        Assert.All(lost, node => Assert.False(node.Engine!.Gaps.IsNewStore));
+        return 0;
+    });
+
     [Fact]
     public void Without_a_complete_replica_the_partitions_are_served_again_and_status_names_them() => Run((cluster, client, admin) =>
     {
