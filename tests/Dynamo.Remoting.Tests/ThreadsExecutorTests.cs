@@ -27,6 +27,34 @@ public sealed class ThreadsExecutorTests
     }
 
     [Fact]
+    public async Task No_wake_up_is_lost_while_threads_fall_asleep()
+    {
+        var executor = new ThreadsExecutor("test", threads: 3);
+        using var pair = new Barrier(2);
+        for (var round = 0; round < 2000; round++)
+            await Task.WhenAll(Queue(executor, Meet), Queue(executor, Meet)).WaitAsync(Given.Long);
+        executor.Shutdown();
+
+        void Meet() => Assert.True(pair.SignalAndWait(Given.Long));
+    }
+
+    [Fact]
+    public async Task A_shutdown_ends_every_thread()
+    {
+        const int count = 3;
+        var executor = new ThreadsExecutor("test", count);
+        var threads = new Thread[count];
+        using var all = new Barrier(count);
+        await Task.WhenAll(Enumerable.Range(0, count).Select(i => Queue(executor, () =>
+        {
+            threads[i] = Thread.CurrentThread;
+            Assert.True(all.SignalAndWait(Given.Long));
+        }))).WaitAsync(Given.Long);
+        executor.Shutdown();
+        Assert.All(threads, thread => Assert.True(thread.Join(Given.Long)));
+    }
+
+    [Fact]
     public async Task Turns_queued_before_a_shutdown_run_and_later_ones_are_rejected()
     {
         var executor = new ThreadsExecutor("test", threads: 1);
@@ -41,7 +69,7 @@ public sealed class ThreadsExecutorTests
 
     private static Task Queue(ThreadsExecutor executor, Action action)
     {
-        var task = new Task(action);
+        var task = new Task(action, TaskCreationOptions.RunContinuationsAsynchronously);
         executor.Execute(new Turn(task.RunSynchronously));
         return task;
     }
