@@ -25,6 +25,9 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     // Time for contacts to respond before their advertised addresses are looked up.
     private static readonly TimeSpan ContactDelay = TimeSpan.FromMilliseconds(300);
 
+    // A starting node ignores requests for the directory. Its own client, such as HTTP's, repeats them this often.
+    private static readonly TimeSpan OwnNodeInterval = TimeSpan.FromMilliseconds(100);
+
     private static readonly TimeSpan HedgeInterval = TimeSpan.FromMilliseconds(10);
     private readonly DynamoClientOptions _options;
     private readonly CompletionQueue _completions;
@@ -72,7 +75,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _cluster.Open(Context);
         Context.System.EventStream.Subscribe(Self, typeof(DeadLetter));
         Timers.StartPeriodicTimer("sweep", Due.Sweep, SweepInterval);
-        RefreshEvery(_options.RefreshInterval);
+        RefreshEvery(_cluster.IsInsideContact ? OwnNodeInterval : _options.RefreshInterval);
         _cluster.AskDirectory(Now);
         if (_cluster.UsesTcp) Timers.StartPeriodicTimer("contacts", Due.Contacts, ContactDelay, _options.RefreshInterval);
     }

@@ -34,6 +34,10 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     /// <summary>Whether <see cref="LookForContacts"/>, which opens sockets of its own, can work.</summary>
     public bool UsesTcp => system.Provider.DefaultAddress.Protocol.EndsWith(".tcp", StringComparison.Ordinal);
 
+    /// <summary>The only contact is the node in whose actor system the client runs.</summary>
+    public bool IsInsideContact => options.Contacts is [var contact]
+        && contact.Host == system.Provider.DefaultAddress.Host && contact.Port == system.Provider.DefaultAddress.Port;
+
     /// <summary>Opens the way to the contacts. The entrance is a child of the proxy.</summary>
     public void Open(IUntypedActorContext context)
     {
@@ -53,7 +57,9 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     public void AskDirectory(TimeSpan now)
     {
         var (byContacts, nodes) = _questions.Ask(Router, now);
-        if (byContacts) _entrance.Tell(new ClusterClient.Send($"/user/{NodePaths.Root}/{NodePaths.Gossiper}", Question(), true), proxy);
+        // ClusterClient would buffer the frequent requests to a node that stays silent, and then warn of each.
+        if (byContacts && IsInsideContact) Ask(options.Contacts[0]);
+        else if (byContacts) _entrance.Tell(new ClusterClient.Send($"/user/{NodePaths.Root}/{NodePaths.Gossiper}", Question(), true), proxy);
         foreach (var address in nodes) Ask(address);
     }
 

@@ -37,6 +37,19 @@ public sealed class ClientLifeTests(Peers peers) : ClientTest(peers)
     }
 
     [Fact]
+    public async Task A_client_inside_a_starting_node_asks_again_before_its_next_refresh()
+    {
+        Play(Contact, NodePaths.Gossiper, TestActor);
+        var options = OptionsOfContact() with { RefreshInterval = TimeSpan.FromDays(1) };
+        await using var dynamo = DynamoClient.In(SystemOf(Contact), options);
+        await ExpectMsgAsync<DirectoryRequest>(Given.Long);
+
+        Play(Contact, NodePaths.Gossiper, DirectoryOf(Contact));
+
+        Assert.True((await dynamo.GetAsync("cart")).IsFound);
+    }
+
+    [Fact]
     public async Task A_write_that_has_waited_for_the_first_connection_gets_its_whole_timeout()
     {
         using var system = NewSystem();

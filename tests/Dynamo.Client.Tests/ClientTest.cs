@@ -77,6 +77,8 @@ public abstract class ClientTest : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pe
         foreach (var node in _nodes) node.Play(NodePaths.Coordinator, Sys.ActorOf(Props.Create(() => new Greeter(node.Id.Name))));
     }
 
+    protected ActorSystem SystemOf(NodeId node) => _peers[node].System;
+
     protected void Play(NodeId node, string actor, IActorRef player) => _peers[node].Play(actor, player);
 
     protected IActorRef DirectoryOf(NodeId node) => Sys.ActorOf(Props.Create(() => new Directory(node, State)));
