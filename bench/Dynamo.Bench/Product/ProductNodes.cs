@@ -82,7 +82,10 @@ internal static class ProductNodes
             catch (BenchException failed)
             {
                 await EndAsync(build, folder, failed);
-                if (attempt == Tries) throw;
+                if (attempt == Tries || !failed.Message.Contains("is in use", StringComparison.Ordinal)) throw;
+                // The next try founds another cluster, which would refuse these stores.
+                var data = Path.Combine(folder, "data");
+                if (Directory.Exists(data)) Directory.Delete(data, recursive: true);
             }
         }
     }
