@@ -25,6 +25,11 @@ internal static class KnownFaults
             found.Rule == Rule.Linearizable && found.Text.Contains(" stale shows []", StringComparison.Ordinal)
             && world.Cluster!.Nodes.Any(node => node.Process.IsAlive && Completeness.MayLackBucketOptions(node.FullState))),
 
+        // The node knows no feed, so it starts one, which wins over the cluster's.
+        new("feed-restarted-by-lonely-founder", FeedScripts.LengthenFeedAtLonelyNode, (found, world) =>
+            Breaks(Hazard.FeedOrderBesideLonelyFounder, Rule.FeedCursors)(found, world)
+            && found.Text.Contains("the feed was turned on again", StringComparison.Ordinal)),
+
         // The refused put leaves a promise on one primary. A read of that item then needs a round, which must write.
         new("read-after-a-put-that-failed-disks-refuse", RegisterScripts.QueryAfterRefusedPut, (found, world) =>
             Breaks(Hazard.TooFewVoters, Rule.Available)(found, world)
