@@ -1,3 +1,6 @@
+using Dynamo.Core.Storage;
+using Dynamo.Simulation.Tests.Liveness;
+using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Known;
@@ -24,5 +27,28 @@ internal static class RegisterScripts
 
         Operation Query() =>
             run.Send(new Operation(Verb.Query, new Key(item.Bucket, "")) { Selection = new(item.Collection) })[0];
+    }
+
+    public static SimulationRun GetOnSlowDisksAfterRefusedPut()
+    {
+        // A coordinator cuts a request's timeout to half of the grace period.
+        var options = new SimOptions(Nodes: 3) { Grace = TimeSpan.FromMinutes(1) };
+        using var run = new ScriptedRun(Scenario.Usual with { HasRegisters = true }, options);
+        var key = new Key(Workload.Registers, "name-1");
+        var primaries = run.Cluster.PrimariesOf(key.Stored);
+        primaries[1].Disk.Room = DiskRoom.DeletesOnly;
+        run.Kill(primaries[2]);
+        var client = new ClientEndpoint(run.Cluster.Client("patient", resendsPuts: false), RegisterLiveness.LongTimeout);
+        foreach (var node in run.Nodes) node.Disk.Stall = TimeSpan.FromSeconds(1);
+        var put = Send(Verb.PutIfAbsent);
+        // The first primary syncs the promise that the refused put has left.
+        run.Cluster.Finish(run.Workload.PauseAsync(TimeSpan.FromSeconds(3)));
+
+        var get = Send(Verb.Get);
+
+        if (RegisterLiveness.IsTimeoutAfterRefusedPut(put, get)) run.Cluster.Hazards.Add(Hazard.SlowGetAfterRefusedPut);
+        return run.Summary(get.IsOk ? [] : [new Violation(Rule.Available, $"{get}")]);
+
+        Operation Send(Verb verb) => run.Await(run.Workload.SendAsync(client, isStrict: true, new Operation(verb, key)));
     }
 }

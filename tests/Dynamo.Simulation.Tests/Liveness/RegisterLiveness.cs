@@ -1,3 +1,4 @@
+using Dynamo.Core.Calls;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -9,11 +10,12 @@ namespace Dynamo.Simulation.Tests.Liveness;
 /// </summary>
 internal sealed class RegisterLiveness(SimCluster cluster, Workload workload, Oracle oracle)
 {
+    public static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(12);
+
     private const int Probes = 4;
 
     // Longer than dynamo.request.replica-timeout.
     private static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(700);
-    private static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(2);
 
     private readonly List<Violation> _found = [];
@@ -32,6 +34,14 @@ internal sealed class RegisterLiveness(SimCluster cluster, Workload workload, Or
         return _found;
     }
 
+    /// <summary>Whether full disks refused the put, and the get failed only once its coordinator's time was up.</summary>
+    public static bool IsTimeoutAfterRefusedPut(Operation put, Operation get)
+    {
+        var isRefused = put.Ending == Ending.NoEffect && $"{put}".Contains("there is a full disk", StringComparison.Ordinal);
+        var timeForNode = CallRoute.TimeForNode(LongTimeout, now: TimeSpan.Zero);
+        return isRefused && !get.IsOk && get.End - get.Start >= timeForNode.TotalSeconds;
+    }
+
     private async Task ReadAndDeleteBesidePutAsync(Key key)
     {
         await SendAsync(_patient, Verb.Get, key);
@@ -44,11 +54,12 @@ internal sealed class RegisterLiveness(SimCluster cluster, Workload workload, Or
 
     private async Task ClaimAndReadAsync(Key key)
     {
-        await SendAsync(_patient, Verb.PutIfAbsent, key);
-        await SendAsync(_patient, Verb.Get, key);
+        var put = await SendAsync(_patient, Verb.PutIfAbsent, key);
+        var get = await SendAsync(_patient, Verb.Get, key);
+        if (IsTimeoutAfterRefusedPut(put, get)) cluster.Hazards.Add(Known.Hazard.SlowGetAfterRefusedPut);
     }
 
-    private async Task SendAsync(IEndpoint endpoint, Verb verb, Key key)
+    private async Task<Operation> SendAsync(IEndpoint endpoint, Verb verb, Key key)
     {
         var request = await workload.SendAsync(endpoint, isStrict: true, new Operation(verb, key));
         var n = workload.Quorums[Workload.Registers].N;
@@ -56,5 +67,6 @@ internal sealed class RegisterLiveness(SimCluster cluster, Workload workload, Or
         var isServed = request.Ending is Ending.Ok or Ending.Denied;
         if (workload.History.Tally.Judges(Rule.Available, isOwed) && !isServed)
             _found.Add(new(Rule.Available, $"{request}"));
+        return request;
     }
 }
