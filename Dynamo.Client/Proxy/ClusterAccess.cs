@@ -57,9 +57,7 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     public void AskDirectory(TimeSpan now)
     {
         var (byContacts, nodes) = _questions.Ask(Router, now);
-        // ClusterClient would buffer the frequent requests to a node that stays silent, and then warn of each.
-        if (byContacts && IsInsideContact) Ask(options.Contacts[0]);
-        else if (byContacts) _entrance.Tell(new ClusterClient.Send($"/user/{NodePaths.Root}/{NodePaths.Gossiper}", Question(), true), proxy);
+        if (byContacts) AskContacts();
         foreach (var address in nodes) Ask(address);
     }
 
@@ -161,6 +159,18 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         {
             // Without a certificate file, only contacts that are given by their advertised address are found.
         }
+    }
+
+    private void AskContacts()
+    {
+        // ClusterClient would buffer the frequent requests to a node that stays silent, and then warn of each.
+        if (IsInsideContact)
+        {
+            Ask(options.Contacts[0]);
+            return;
+        }
+        var request = new ClusterClient.Send($"/user/{NodePaths.Root}/{NodePaths.Gossiper}", Question(), true);
+        _entrance.Tell(request, proxy);
     }
 
     private void Ask(NodeAddress address) => NodePaths.GossiperAt(system, address).Tell(Question(), proxy);
