@@ -113,7 +113,7 @@ internal abstract class QuorumRequest(RequestContext context, ClientCall call) :
             ? (full.Bytes, full.Siblings) : (record.ValueBytes, record.Siblings.Length);
         var bytes = Call.Request switch
         {
-            PutRequest put => put.Terms?.Operation?.Bytes ?? put.Value.Length,
+            PutRequest put => put.ContentBytes,
             GetRequest { IsContextOnly: true } => 0,
             _ => size,
         };

@@ -197,15 +197,10 @@ internal sealed class RequestAdmission
 
     private Violation? WhyInvalid(ClientRequest request)
     {
-        var limits = _context.Settings.Limits.Requests;
-        if (request is ListRequest { Prefix.Length: var bytes } && limits.ValidatePrefix(bytes) is { } prefix) return prefix;
+        if (_context.Settings.Limits.Requests.Validate(request) is { } tooLarge) return tooLarge;
         if (request is ListRequest list)
             return list.Bucket.Length > 0 && StorageKey.WhyNotBucket(list.Bucket) is { } why ? new(why, "bucket") : null;
-        if (request is QueryRequest query && limits.ValidateBounds(query.Range) is { } tooLong) return tooLong;
-        if (request is not PutRequest put) return limits.Validate(request.Key, 0);
-        var valueBytes = (int)Math.Min(put.Terms?.Operation?.Bytes ?? put.Value.Length, int.MaxValue);
-        if (limits.Validate(put.Key, valueBytes) is { } tooLarge) return tooLarge;
-        if (put.Terms is not { } terms) return null;
+        if (request is not PutRequest { Terms: { } terms } put) return null;
         if (terms.TtlMs is { } ttl && BucketOptions.ValidateTtl(ttl) is { } badTtl) return badTtl;
         if (terms.Operation is null) return terms.KeepsExpiry ? new("only an update of a data type can keep expiry") : null;
         if (put.IsDelete || terms.Condition != PutCondition.None)

@@ -50,13 +50,17 @@ public sealed class DynamoUpdate
     /// <summary>Changes a map: removes fields, then updates others.</summary>
     /// <param name="updates">By the field's name. The type of an update is the type of its field.</param>
     /// <param name="removes">The fields to remove. A concurrent update stays.</param>
-    /// <exception cref="ArgumentException">An update is one of a map (maps do not nest), or a field is updated twice.</exception>
+    /// <exception cref="ArgumentException">
+    /// A field has no name, update or type, an update is one of a map (maps do not nest), or a field is updated twice.
+    /// </exception>
     public static DynamoUpdate Map(IEnumerable<KeyValuePair<string, DynamoUpdate>> updates, IEnumerable<DynamoField>? removes = null)
     {
         var fields = ImmutableArray.CreateBuilder<FieldUpdate>();
         var known = new HashSet<Field>();
-        foreach (var (name, update) in updates)
+        foreach (var (name, update) in NotNull.Of(updates))
         {
+            if (name is null) throw new ArgumentException("a field's name is null", nameof(updates));
+            if (update is null) throw new ArgumentException($"the update of the field {name} is null", nameof(updates));
             if (update.Operation.Kind == DataKind.Map) throw new ArgumentException($"the field {name} cannot be a map: maps do not nest", nameof(updates));
             if (update.KeepsExpiry)
                 throw new ArgumentException($"the field {name} has no TTL: call KeepTtl on the map", nameof(updates));
@@ -65,7 +69,15 @@ public sealed class DynamoUpdate
             if (!known.Add(field)) throw new ArgumentException($"the field {name} is updated twice", nameof(updates));
             fields.Add(new FieldUpdate(field, update.Operation));
         }
-        return new DynamoUpdate(new DataOperation.Fields(fields.ToImmutable(), [.. (removes ?? []).Select(f => new Field(f.Name, (DataKind)f.Type))]));
+        return new DynamoUpdate(new DataOperation.Fields(fields.ToImmutable(), [.. (removes ?? []).Select(Checked)]));
+
+        Field Checked(DynamoField removed)
+        {
+            if (removed.Name is null) throw new ArgumentException("a field's name is null", nameof(removes));
+            if (!Enum.IsDefined(removed.Type))
+                throw new ArgumentException($"the field {removed.Name} has the unknown type {removed.Type}", nameof(removes));
+            return new Field(removed.Name, (DataKind)removed.Type);
+        }
     }
 
     private static ByteString CopyOf(ReadOnlyMemory<byte> element) => new(element.ToArray());

@@ -159,9 +159,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private void Begin(Call call, RequestLimits limits, TimeSpan now)
     {
-        var invalid = limits.Validate(call.Request.Key, call.Request is PutRequest put ? put.Value.Length : 0)
-            ?? (call.Request is QueryRequest query ? limits.ValidateBounds(query.Range) : null);
-        if ((invalid ?? WhyNoItems(call.Request)) is { } reason)
+        if ((limits.Validate(call.Request) ?? WhyNoItems(call.Request)) is { } reason)
         {
             End(call, DynamoBadRequestException.Of(reason));
             return;

@@ -35,7 +35,7 @@ internal sealed class Outbox
     }
 
     /// <summary>A large request would delay the others in its batch.</summary>
-    public static bool IsLarge(ClientRequest request) => request is PutRequest { Value.Length: > LargeBytes };
+    public static bool IsLarge(ClientRequest request) => request is PutRequest { ContentBytes: > LargeBytes };
 
     public void Add(NodeId node, ClientRequest request)
     {
@@ -66,8 +66,9 @@ internal sealed class Outbox
     private static int SizeOf(ClientRequest request) =>
         RequestBytes + request.Key.Encoded.Length + request switch
         {
-            PutRequest put => put.Context.Length + put.Value.Length,
+            PutRequest put => put.Context.Length + put.ContentBytes + (put.Content?.Bytes ?? 0),
             QueryRequest query => query.Range.Lower.Length + (query.Range.Upper?.Length ?? 0),
+            ListRequest list => list.Prefix.Length + (list.Place.After?.Encoded.Length ?? 0),
             _ => 0,
         };
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 
 namespace Dynamo.Core.DataTypes;
 
@@ -53,7 +54,9 @@ public abstract record DataOperation
     {
         public override DataKind Kind => DataKind.Map;
 
-        public override long Bytes => Updates.Sum(u => 3L + u.Field.Name.Length + u.Operation.Bytes) + Removes.Sum(f => 3L + f.Name.Length);
+        public override long Bytes => Updates.Sum(u => BytesOf(u.Field) + u.Operation.Bytes) + Removes.Sum(BytesOf);
+
+        private static long BytesOf(Field field) => 3L + Encoding.UTF8.GetByteCount(field.Name);
     }
 }
 

@@ -81,6 +81,9 @@ public sealed record PutRequest(
 
     public ContentHeaders? Content { get; init; }
 
+    /// <summary>The size of the value, or of the update of a data type.</summary>
+    internal int ContentBytes => (int)Math.Min(Terms?.Operation?.Bytes ?? Value.Length, int.MaxValue);
+
     /// <inheritdoc cref="LargePuts"/>
     public bool IsLarge => Value.Length >= LargePuts.LeastBytes;
 }

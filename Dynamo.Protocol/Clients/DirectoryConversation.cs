@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
+using Dynamo.Core.Listing;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -36,6 +37,10 @@ public sealed record DirectoryUnchanged(ImmutableArray<NodeId> Unreachable) : IW
 /// <param name="MaxValueBytes">From 0: an empty value is a value.</param>
 public sealed record RequestLimits(int MaxKeyBytes, int MaxValueBytes)
 {
+    // A frame has at least 5 MiB, and 1 MiB more than a value.
+    private const int MinPutBytes = 4 << 20;
+    private const int ContextRoomBytes = 512 << 10;
+
     /// <returns>The reason why the request is refused, or null.</returns>
     public string? Check(StorageKey key, int valueBytes) => Validate(key, valueBytes)?.Reason;
 
@@ -44,6 +49,15 @@ public sealed record RequestLimits(int MaxKeyBytes, int MaxValueBytes)
         : key.KeyBytes > MaxKeyBytes ? TooLong("key", key.KeyBytes, MaxKeyBytes, FailureCodes.BadRequest, key.IsItem)
         : valueBytes > MaxValueBytes ? TooLong("value", valueBytes, MaxValueBytes, FailureCodes.ValueTooLarge)
         : null;
+
+    /// <summary>Checks the sizes. A request that passes fits a message.</summary>
+    internal Violation? Validate(ClientRequest request) => request switch
+    {
+        PutRequest put => Validate(put.Key, put.ContentBytes) ?? ValidateContext(put),
+        QueryRequest query => ValidateBounds(query.Range) ?? Validate(query.Key, 0),
+        ListRequest list => ValidatePrefix(list.Prefix.Length) ?? ValidatePlace(list.Place),
+        _ => Validate(request.Key, 0),
+    };
 
     internal Violation? ValidatePrefix(int bytes) => bytes <= MaxKeyBytes ? null : new(
         $"the prefix has {bytes} bytes: {MaxKeyBytes} is the limit of a key (dynamo.limits.key-bytes)", "prefix",
@@ -54,6 +68,14 @@ public sealed record RequestLimits(int MaxKeyBytes, int MaxValueBytes)
         Math.Max(range.Lower.Length, range.Upper?.Length ?? 0) <= MaxKeyBytes + 1 ? null : new(
             $"a bound of the query is over the {MaxKeyBytes} bytes of a key (dynamo.limits.key-bytes)", "sort",
             $"{MaxKeyBytes} bytes");
+
+    private Violation? ValidateContext(PutRequest put) =>
+        (long)put.Context.Length + put.ContentBytes <= Math.Max(MaxValueBytes, MinPutBytes) + ContextRoomBytes ? null
+            : new($"the context has {put.Context.Length} bytes, and does not fit a message", "context");
+
+    // A stored key may be over today's limit, so only the message bounds it.
+    private static Violation? ValidatePlace(ListPlace place) =>
+        place.After is { Encoded.Length: > ContextRoomBytes } ? new("the token is not one of a listing", "after") : null;
 
     private static Violation TooLong(string field, int bytes, int max, string code, bool isItem = false) => new(
         $"the {field}{(isItem ? " with its sort key" : "")} has {bytes} bytes: {max} is the limit (dynamo.limits.{field}-bytes)",
