@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Dynamo.Client;
+using Dynamo.Client.Turns;
 using Microsoft.Extensions.Caching.Distributed;
 
 namespace Dynamo.Caching;
@@ -16,6 +17,13 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
 
     // A cache has no way to say that an entry may have been removed.
     private static readonly RequestSettings NeverStale = new() { AllowStale = false };
+
+    // Each set or remove makes those that wait before it pointless.
+    private static readonly object AnyReplacement = new();
+
+    // HybridCache stores in the background, so its remove can follow a set that has not ended.
+    private readonly KeyTurns _turns = new(ClientClock.Of(client));
+    private readonly TimeSpan _maxWait = DynamoClient.TimeoutOf(client);
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -38,10 +46,12 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
     {
         ArgumentNullException.ThrowIfNull(value);
         ArgumentNullException.ThrowIfNull(options);
-        return ReplaceAsync(KeyOf(key), CacheEntry.Of(value, options, NowMs), token);
+        // The write can outlive a cancelled call.
+        return ReplaceInOrderAsync(KeyOf(key), CacheEntry.Of([.. value], options, NowMs), token);
     }
 
-    public Task RemoveAsync(string key, CancellationToken token = default) => ReplaceAsync(KeyOf(key), null, token);
+    public Task RemoveAsync(string key, CancellationToken token = default) =>
+        ReplaceInOrderAsync(KeyOf(key), null, token);
 
     private async Task<CacheEntry?> ReadAsync(DynamoKey key, CancellationToken token)
     {
@@ -52,21 +62,33 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
 
         // Also resolves siblings. After a conflict the other write stands; after a failure the next read tries again.
         var next = entry.NeedsRenewal(nowMs) ? entry.Renewed(nowMs) : entry;
-        await WriteAsync(key, next, got.Context, isConditional: true, token).ConfigureAwait(false);
+        await WriteAsync(key, next, got.Context, isConditional: true, RequestSettings.Default, token).ConfigureAwait(false);
         return entry;
     }
 
+    private async Task ReplaceInOrderAsync(DynamoKey key, CacheEntry? entry, CancellationToken token)
+    {
+        var replaced = await _turns.WriteAsync(
+            key, AnyReplacement, turn => DynamoResult.OfAsync(ReplaceAsync(key, entry, RequestSettings.InTurn(null, turn), token)),
+            _maxWait, token).ConfigureAwait(false);
+        if (!replaced.IsDone) throw replaced.Error;
+    }
+
     // Each attempt reads first, so it replaces an earlier one that took effect without a response.
-    private async Task ReplaceAsync(DynamoKey key, CacheEntry? entry, CancellationToken token)
+    private async Task<GetResult> ReplaceAsync(
+        DynamoKey key, CacheEntry? entry, RequestSettings settings, CancellationToken token)
     {
         for (int conflicts = 0, failures = 0; ;)
         {
-            var got = await client.GetAsync(key, NeverStale, token).ConfigureAwait(false);
-            if (entry is null && !got.IsFound) return;
+            var got = await client.GetAsync(key, RequestSettings.Fresh(settings), token).ConfigureAwait(false);
+            if (entry is null && !got.IsFound) return got;
+            // A write that is sent keeps the turn until its response.
+            token.ThrowIfCancellationRequested();
             var next = entry ?? CacheEntry.RemovalOf(got.Values);
             // Renewals are rare. Repeated conflicts are with other sets, and any of those may win.
-            var put = await WriteAsync(key, next, got.Context, conflicts < MaxConflicts, token).ConfigureAwait(false);
-            if (put.IsDone) return;
+            var put = await WriteAsync(key, next, got.Context, conflicts < MaxConflicts, settings, CancellationToken.None)
+                .ConfigureAwait(false);
+            if (put.IsDone) return got;
             if (put.Error is DynamoConditionException)
             {
                 // In a linearizable bucket, a write without a condition conflicts too.
@@ -80,9 +102,10 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
     }
 
     private Task<DynamoResult<PutResult>> WriteAsync(
-        DynamoKey key, CacheEntry? entry, DynamoContext context, bool isConditional, CancellationToken token)
+        DynamoKey key, CacheEntry? entry, DynamoContext context, bool isConditional, RequestSettings asked,
+        CancellationToken token)
     {
-        var settings = new RequestSettings(Ttl: entry?.Ttl(NowMs)) { OwnsValue = client is DynamoClient };
+        var settings = asked with { Ttl = entry?.Ttl(NowMs), OwnsValue = client is DynamoClient };
         return (entry?.Encode(), isConditional) switch
         {
             (null, true) => client.TryDeleteIfUnchangedAsync(key, context, settings, token),

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Util;
+using Dynamo.Client.Proxy;
 using Dynamo.Protocol;
 
 namespace Dynamo.Client;
@@ -28,17 +29,25 @@ internal sealed class ClientClock(ActorSystem? system, CancellationToken closed 
     /// <exception cref="ObjectDisposedException">The client was closed.</exception>
     public async Task PauseAsync(TimeSpan time, CancellationToken cancellation)
     {
+        var hasPassed = await TryPauseAsync(time, cancellation).ConfigureAwait(false);
+        cancellation.ThrowIfCancellationRequested();
+        ObjectDisposedException.ThrowIf(!hasPassed, typeof(DynamoClient));
+    }
+
+    /// <returns>False: the pause was cancelled, or the client was closed.</returns>
+    public async Task<bool> TryPauseAsync(TimeSpan time, CancellationToken cancellation)
+    {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, closed);
         var pause = system?.Pause(time, stop.Token) ?? Task.Delay(time, stop.Token);
         await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        cancellation.ThrowIfCancellationRequested();
-        ObjectDisposedException.ThrowIf(pause.IsCanceled, typeof(DynamoClient));
+        return !pause.IsCanceled;
     }
 
     /// <summary>Await this to leave the thread that completes the client's calls, before code that may block.</summary>
-    public ThreadSwitch Yield() => new(system?.Dispatchers.DefaultGlobalDispatcher);
+    /// <param name="caller">Continues on this thread if it still waits, and otherwise on the pool.</param>
+    public ThreadSwitch Yield(BlockedCaller? caller = null) => new(system?.Dispatchers.DefaultGlobalDispatcher, caller);
 
-    internal readonly struct ThreadSwitch(MessageDispatcher? dispatcher) : INotifyCompletion
+    internal readonly struct ThreadSwitch(MessageDispatcher? dispatcher, BlockedCaller? caller) : INotifyCompletion
     {
         public bool IsCompleted => false;
 
@@ -50,6 +59,7 @@ internal sealed class ClientClock(ActorSystem? system, CancellationToken closed 
 
         public void OnCompleted(Action continuation)
         {
+            if (caller?.TryPost(continuation) == true) return;
             if (dispatcher is not null) dispatcher.Schedule(continuation);
             else ThreadPool.QueueUserWorkItem(run => run(), continuation, preferLocal: false);
         }

@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Dynamo.Client.DataTypes;
 using Dynamo.Client.Proxy;
 using Dynamo.Client.Telemetry;
+using Dynamo.Client.Turns;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Ring;
@@ -55,7 +56,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         _ownsSystem = ownsSystem;
         _random = random;
         Clock = new(system, _closing.Token);
-        _overwrites = new KeyTurns(PauseAsync);
+        _turns = new KeyTurns(Clock);
         _completions = StartProxy(options);
         if (options.Failover.Count > 0) _choice = StartFailover();
     }
@@ -114,6 +115,9 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         new(options.Checked(), ApplicationSystem.Checked(system), ownsSystem: false, random);
 
     internal TimeSpan Timeout => _options.Timeout;
+
+    /// <summary>Another implementation is taken to have the default timeout.</summary>
+    internal static TimeSpan TimeoutOf(IDynamoClient client) => (client as DynamoClient)?.Timeout ?? new DynamoClientOptions().Timeout;
 
     internal ILoggerFactory Loggers => _options.Loggers;
 
@@ -247,7 +251,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     {
         var inline = options.ContinuesInline ? _system.Dispatchers.Lookup(WireConfig.Dispatcher) : null;
         // A simulation's virtual time allows no real thread.
-        var isWatched = inline is null && !options.NeverBlocks
+        var isWatched = inline is null && !options.IsNodeOwned
             && _system.Scheduler is HashedWheelTimerScheduler or Remoting.TicklessScheduler;
         var completions = new CompletionQueue(_system.Dispatchers.DefaultGlobalDispatcher, inline, isWatched ? Watchdog.Watch : null);
         _proxyProps[completions] = ClientProxy.Props(options, new Random(_random.Next()), completions);
@@ -370,11 +374,13 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     internal TimeSpan TimeoutOf(RequestSettings asked)
     {
         var timeout = asked.Timeout ?? _options.Timeout;
-        if (timeout <= TimeSpan.Zero || timeout > LongestTimeout)
+        if (!IsValid(timeout))
             throw new DynamoBadRequestException(
                 $"the timeout is {timeout.TotalSeconds:0.###}s: must be over 0s and at most {LongestTimeout.TotalSeconds}s");
         return timeout;
     }
+
+    private static bool IsValid(TimeSpan timeout) => timeout > TimeSpan.Zero && timeout <= LongestTimeout;
 
     private Task<T> SubmitAsync<T>(
         CompletionQueue site, ResultForm<T> form, ClientRequest request, TimeSpan timeout, CancellationToken cancellation)

@@ -77,8 +77,10 @@ public sealed record DynamoClientOptions
     /// </summary>
     public bool ContinuesInline { get; init; }
 
-    /// <summary>No continuation blocks, so nothing needs to watch the threads that run them.</summary>
-    internal bool NeverBlocks { get; init; }
+    /// <summary>
+    /// A node has made the client for its own work. No continuation blocks, and the calls are those of unrelated callers.
+    /// </summary>
+    internal bool IsNodeOwned { get; init; }
 
     /// <summary>The dispatcher of the proxy. Null: that of remoting.</summary>
     internal string? ProxyDispatcher { get; init; }
@@ -198,6 +200,9 @@ public sealed record RequestSettings(
     /// <summary>On whose behalf the request is made. Parties get fair shares of the client.</summary>
     internal object? Party { get; init; }
 
+    /// <summary>Completes the request if its operation has a turn. Null: as for any other request.</summary>
+    internal Proxy.ICompleter? Completer { get; init; }
+
     /// <summary>Called if the client has resent the write, and the node that had it first may still carry it out.</summary>
     internal Action? OnResent { get; init; }
 
@@ -217,6 +222,10 @@ public sealed record RequestSettings(
         null when R is null && PR is null => StaleReads.AsBucket,
         _ => StaleReads.Never,
     };
+
+    /// <summary>The settings of the requests of an operation that has its turn.</summary>
+    internal static RequestSettings InTurn(RequestSettings? settings, Proxy.ICompleter completer) =>
+        (settings ?? Default) with { Completer = completer };
 
     /// <summary>The settings of a read on which a write depends.</summary>
     internal static RequestSettings Fresh(RequestSettings? settings) => (settings ?? Default) with { AllowStale = false };

@@ -36,7 +36,7 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
         var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
         var self = new NodeAddress(address.Host, address.Port ?? 0);
         _node = (system, self);
-        var options = new DynamoClientOptions { Contacts = [self], Timeout = settings.Request.Timeout, NeverBlocks = true };
+        var options = new DynamoClientOptions { Contacts = [self], Timeout = settings.Request.Timeout, IsNodeOwned = true };
         _client = DynamoClient.In(system, options with
         {
             MaxInFlight = Math.Max(options.MaxInFlight, settings.Limits.InFlight),

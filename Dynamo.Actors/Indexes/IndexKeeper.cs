@@ -188,7 +188,7 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
     // With a fixed seed, the time keeps a restarted node from repeating its write ids.
     private DynamoClient Connect() => DynamoClient.In(
         Context.System,
-        new DynamoClientOptions { Contacts = [address], Timeout = settings.Request.Timeout, NeverBlocks = true },
+        new DynamoClientOptions { Contacts = [address], Timeout = settings.Request.Timeout, IsNodeOwned = true },
         settings.RandomSeed == 0
             ? Random.Shared : new Random(settings.RandomSeed ^ (int)Context.System.Scheduler.Now.UtcTicks));
 

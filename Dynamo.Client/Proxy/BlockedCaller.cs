@@ -1,13 +1,13 @@
 namespace Dynamo.Client.Proxy;
 
 /// <summary>A thread that waits for a task, and meanwhile completes the calls that it has submitted.</summary>
-internal sealed class BlockedCaller
+internal sealed class BlockedCaller : ICompleter
 {
     [ThreadStatic]
     private static BlockedCaller? t_current;
 
     // Also the lock of _isDone.
-    private readonly Queue<Call> _ended = new();
+    private readonly Queue<Action> _ended = new();
     private bool _isDone;
 
     public static BlockedCaller? Current => t_current;
@@ -27,7 +27,7 @@ internal sealed class BlockedCaller
             var task = start();
             task.ContinueWith(
                 _ => caller.Finish(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
-            while (caller.Next() is { } call) call.Complete();
+            while (caller.Next() is { } work) work();
             return task;
         }
         finally
@@ -37,29 +37,31 @@ internal sealed class BlockedCaller
             SynchronizationContext.SetSynchronizationContext(context);
             t_current = outer;
             // Calls remain only if starting threw.
-            while (caller.Next() is { } call) call.Complete();
+            while (caller.Next() is { } work) work();
         }
     }
 
+    public bool TryPost(Call call) => TryPost(call.Complete);
+
     /// <returns>False: the thread no longer waits.</returns>
-    public bool TryPost(Call call)
+    public bool TryPost(Action work)
     {
         lock (_ended)
         {
             if (_isDone) return false;
-            _ended.Enqueue(call);
+            _ended.Enqueue(work);
             Monitor.Pulse(_ended);
             return true;
         }
     }
 
-    private Call? Next()
+    private Action? Next()
     {
         lock (_ended)
         {
-            Call? call;
-            while (!_ended.TryDequeue(out call) && !_isDone) Monitor.Wait(_ended);
-            return call;
+            Action? work;
+            while (!_ended.TryDequeue(out work) && !_isDone) Monitor.Wait(_ended);
+            return work;
         }
     }
 

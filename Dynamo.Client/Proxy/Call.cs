@@ -22,8 +22,8 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
     /// <summary>Cancelled when the caller does not wait any more: what was not sent yet need not be.</summary>
     public CancellationToken Cancellation { get; } = cancellation;
 
-    /// <summary>The thread that waits for the call and completes it; null: a pool thread completes it.</summary>
-    public BlockedCaller? Caller { get; } = BlockedCaller.Current;
+    /// <summary>Null: a pool thread completes the call.</summary>
+    public ICompleter? Completer { get; } = (request.Quorum as RequestSettings)?.Completer ?? BlockedCaller.Current;
 
     /// <summary>
     /// The write was made on the response to a get of its key, so it finishes an operation that has begun.

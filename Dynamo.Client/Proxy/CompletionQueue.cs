@@ -84,7 +84,7 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
         Interlocked.MemoryBarrier();
         if (!_isOpen) call.EndAtOnce(new DynamoUnavailableException("the client has been stopped"));
         if (t_worker?.Generation != _workers) Notify();
-        if (call.Caller is not null) Watchdog.Kick();
+        if (BlockedCaller.Current is not null) Watchdog.Kick();
     }
 
     public IEnumerable<Call> TakeSubmitted()
@@ -96,7 +96,7 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
     /// <summary>Queues a call that has its outcome, for the next <see cref="Flush"/>.</summary>
     public void End(Call call)
     {
-        if (call.Caller?.TryPost(call) != true) _ended.Enqueue(call);
+        if (call.Completer?.TryPost(call) != true) _ended.Enqueue(call);
     }
 
     /// <summary>Completes the tasks of ended calls, outside the proxy's turn.</summary>

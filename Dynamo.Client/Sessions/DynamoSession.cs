@@ -44,7 +44,7 @@ public sealed class DynamoSession
     {
         // Refuses one key too many before anything is sent.
         ContextOf(key);
-        var limit = settings?.Timeout ?? (_client as DynamoClient)?.Timeout ?? new DynamoClientOptions().Timeout;
+        var limit = settings?.Timeout ?? DynamoClient.TimeoutOf(_client);
         var began = Now;
         var got = await _client.GetAsync(key, settings, cancellation).ConfigureAwait(false);
         for (var pause = FirstPause; !TrySee(key, got); pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)

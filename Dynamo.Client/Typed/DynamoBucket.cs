@@ -311,10 +311,10 @@ public sealed class DynamoBucket<T>
     {
         return _client is DynamoClient client && client.IsLinearizable(Name)
             ? client.InTurnAsync(Key(key), RunAsync, settings, cancellation)
-            : RunAsync();
+            : RunAsync(settings);
 
-        Task<UpdateOutcome<T>> RunAsync() =>
-            ReadAndPutAsync(key, condition, mutate, settings, keepsTtl, maxTries, cancellation);
+        Task<UpdateOutcome<T>> RunAsync(RequestSettings? asked) =>
+            ReadAndPutAsync(key, condition, mutate, asked, keepsTtl, maxTries, cancellation);
     }
 
     private async Task<UpdateOutcome<T>> ReadAndPutAsync(
@@ -389,7 +389,7 @@ public sealed class DynamoBucket<T>
     private RequestSettings? WithType(RequestSettings? settings)
     {
         var type = settings?.ContentType ?? _codec.ContentType;
-        var ownsValue = _client is DynamoClient && DynamoCodec.MakesOwnBytes(_codec);
+        var ownsValue = _client is DynamoClient;
         if (type != settings?.ContentType || ownsValue)
             settings = (settings ?? RequestSettings.Default) with { ContentType = type, OwnsValue = ownsValue };
         return WithDemand(settings);
@@ -407,9 +407,13 @@ public sealed class DynamoBucket<T>
         }
     }
 
-    // Nobody could read it.
-    internal ReadOnlyMemory<byte> Encoded(T value) =>
-        value is null ? throw new ArgumentNullException(nameof(value)) : _codec.Encode(value);
+    /// <summary>Bytes that nobody changes. A null value is refused, because nobody could read it.</summary>
+    internal ReadOnlyMemory<byte> Encoded(T value)
+    {
+        if (value is null) throw new ArgumentNullException(nameof(value));
+        var bytes = _codec.Encode(value);
+        return DynamoCodec.MakesOwnBytes(_codec) ? bytes : bytes.ToArray();
+    }
 
     private DynamoKey Key(string key) => new(NotNull.Of(key), Name) { Sort = _sort };
 

@@ -13,6 +13,10 @@ public interface IDynamoCodec<T>
     string? ContentType => null;
 
     /// <summary>The bytes of a value.</summary>
+    /// <remarks>
+    /// The bucket copies them at once, on the same thread, so the codec may reuse a buffer. This method may run on several
+    /// threads at the same time, so each thread needs its own buffer.
+    /// </remarks>
     ReadOnlyMemory<byte> Encode(T value);
 
     /// <summary>The value of bytes that <see cref="Encode"/> made, maybe in a former version of the program.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Dynamo.Client.Turns;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Client.Tests;
@@ -55,11 +56,11 @@ public sealed class KeyTests
     [Fact]
     public async Task Only_operations_on_the_same_item_take_turns()
     {
-        var turns = new KeyTurns((_, _) => new TaskCompletionSource().Task);
+        var turns = new KeyTurns(ClientClock.Real);
         var (item, first) = (new DynamoKey("cart") { Sort = "1" }, new TaskCompletionSource<int>());
-        _ = turns.RunAsync(item, () => first.Task, TimeSpan.MaxValue, default);
+        _ = turns.RunAsync(item, _ => first.Task, Timeout.InfiniteTimeSpan, default);
         Task<int>[] later = [.. new[] { item with { Sort = "2" }, "cart", item with { Sort = "1" } }
-            .Select(key => turns.RunAsync(key, () => Task.FromResult(0), TimeSpan.MaxValue, default))];
+            .Select(key => turns.RunAsync(key, _ => Task.FromResult(0), Timeout.InfiniteTimeSpan, default))];
         Assert.Equal([true, true, false], later.Select(operation => operation.IsCompleted));
         first.SetResult(0);
         await later[^1];
