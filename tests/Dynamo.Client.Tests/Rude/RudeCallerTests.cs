@@ -1,0 +1,116 @@
+using System.Globalization;
+using System.Reflection;
+using Dynamo.Testing;
+
+namespace Dynamo.Client.Tests.Rude;
+
+public sealed class RudeCallerTests(RudeCallerTests.Nodes nodes) : IClassFixture<RudeCallerTests.Nodes>
+{
+    private const int GateSeeds = 6;
+    private const int SoakSeeds = 200;
+
+    [Fact]
+    [Trait("Level", "Gate")]
+    public Task A_rude_caller_breaks_no_rule() => PlayAsync(
+        Environment.GetEnvironmentVariable("DYNAMO_SEED") is { } seed
+            ? [int.Parse(seed, CultureInfo.InvariantCulture)] : Enumerable.Range(1, GateSeeds));
+
+    [Fact]
+    [Trait("Level", "Soak")]
+    public async Task New_seeds_make_every_drawn_call_and_break_no_rule()
+    {
+        var called = await PlayAsync(Enumerable.Range(Random.Shared.Next(1 << 30), SoakSeeds));
+        Assert.Empty(PublicCalls.Drawn.Except(called).Select(PublicCalls.NameOf));
+    }
+
+    [Theory]
+    [Trait("Level", "Gate")]
+    [InlineData(typeof(KeepsBuffers), "OwnBytes")]
+    [InlineData(typeof(TakesNoTurns), "CallOrder")]
+    [InlineData(typeof(FailsNeighbours), "FailsAlone")]
+    public async Task Each_rule_catches_its_mutation(Type mutation, string rule)
+    {
+        var broken = DispatchProxy.Create(typeof(IDynamoClient), mutation);
+        ((Mutation)broken).Client = nodes.Client;
+        var findings = await new RudeCaller((IDynamoClient)broken, seed: 1).RunAsync(nodes.Client);
+        Assert.Contains(rule, findings.Select(finding => finding.Rule.ToString()));
+    }
+
+    private async Task<HashSet<MethodInfo>> PlayAsync(IEnumerable<int> seeds)
+    {
+        HashSet<MethodInfo> called = [];
+        foreach (var (index, seed) in seeds.Index())
+        {
+            var caller = new RudeCaller(nodes.Client, seed);
+            var findings = await caller.RunAsync(nodes.Client, hasBurst: index == 0);
+            var kinds = findings.GroupBy(finding => finding.Rule).Select(kind => $"{kind.Key} x {kind.Count()}: {kind.First().What}");
+            Assert.True(findings.Count == 0, $"DYNAMO_SEED={seed}\n{string.Join('\n', kinds)}");
+            called.UnionWith(caller.Called);
+        }
+        return called;
+    }
+
+    public sealed class Nodes : IAsyncLifetime
+    {
+        private TestCluster _cluster = null!;
+
+        public DynamoClient Client { get; private set; } = null!;
+
+        public async Task InitializeAsync()
+        {
+            _cluster = await TestCluster.StartAsync(3);
+            await _cluster.DeclareIndexAsync(RudeCaller.Bucket, RudeCaller.Index, new("term"));
+            Client = await _cluster.ConnectAsync();
+            await Indexes.DynamoIndexes.DeclaredIndex(Client, RudeCaller.Bucket, RudeCaller.Index).FindPageAsync("built");
+        }
+
+        public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    }
+
+    public class Mutation : DispatchProxy
+    {
+        public IDynamoClient Client { get; set; } = null!;
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            targetMethod!.Invoke(Client, BindingFlags.DoNotWrapExceptions, null, args, null);
+    }
+
+    /// <summary>Reads the caller's buffer after the call has ended, and stores what it finds.</summary>
+    public class KeepsBuffers : Mutation
+    {
+        private (DynamoKey Key, ReadOnlyMemory<byte> Value)? _former;
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            if (args is [DynamoKey key, ReadOnlyMemory<byte> value, ..])
+            {
+                if (_former is { } former) _ = Client.TryPutAsync(former.Key, former.Value, DynamoContext.None);
+                _former = (key, value);
+            }
+            return base.Invoke(targetMethod, args);
+        }
+    }
+
+    public class TakesNoTurns : Mutation
+    {
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            targetMethod!.Name == nameof(Client.OverwriteAsync) && args is [DynamoKey key, ReadOnlyMemory<byte> value, ..]
+                ? ReadAndPutAsync(key, value.ToArray()) : base.Invoke(targetMethod, args);
+
+        private async Task<PutResult> ReadAndPutAsync(DynamoKey key, byte[] value) =>
+            await Client.PutAsync(key, value, (await Client.GetAsync(key)).Context);
+    }
+
+    /// <summary>Loses the put after one that no message holds.</summary>
+    public class FailsNeighbours : Mutation
+    {
+        private bool _isPoisoned;
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            if (args is not [DynamoKey, ReadOnlyMemory<byte> value, ..]) return base.Invoke(targetMethod, args);
+            var wasPoisoned = Interlocked.Exchange(ref _isPoisoned, value.Length > 1 << 20);
+            return wasPoisoned ? throw new DynamoUnavailableException("no answer") : base.Invoke(targetMethod, args);
+        }
+    }
+}
