@@ -12,6 +12,7 @@ namespace Dynamo.Storage.Disk;
 internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
 {
     private const string Refill = "move the folder away, and the node's peers fill a new one";
+    private const string Rescue = "If no other node has its data, try 'dynamo admin salvage' on the moved folder";
 
     private readonly string _marker = folder.At(FormatMarker.FileName);
 
@@ -170,7 +171,7 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
         catch (Exception e) when (e is MalformedBytesException or StoreException { IsOfDisk: false })
         {
             var cause = e as StoreException ?? StoreErrors.Damaged(folder.Path, e.Message);
-            throw new StoreException($"{cause.Message}. It was left as it is: {Refill}", e);
+            throw new StoreException($"{cause.Message}. It was left as it is: {Refill}. {Rescue}", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
