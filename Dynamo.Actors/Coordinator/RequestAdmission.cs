@@ -213,17 +213,12 @@ internal sealed class RequestAdmission
         _mode.Value.IsDrained ? "is being drained"
         : _context.View.Ring.IsNone ? "has no ring yet"
         : _context.View.IsInDoubt ? "may have been removed and is confirming its membership"
-        : request is PutRequest && Completeness.MayLackBucketOptions(_context.View.State) && !FailsRequirement(request)
-            ? "has not met a majority of the founders, and may not know the bucket's options"
+        : Completeness.MayLackBucketOptions(_context.View.State) ? Completeness.Uninformed
         : Standstill.MayBeStale(_context.Now) && SetsExpiry(request) ? "was paused, and cannot tell the age of the update"
         // The client has seen the higher level at another node.
         : _context.View.Level < FeatureLevel.V070 && request.Key.IsItem
             ? "is not at feature level 0.7.0 yet, which sort keys need"
         : null;
-
-    // Such a request gets its own error when it starts.
-    private bool FailsRequirement(ClientRequest request) =>
-        request.RequiresLinearizable && !_context.View.State.IsLinearizable(request.BucketName);
 
     private bool SetsExpiry(ClientRequest request) => request is PutRequest { Terms: { Operation: not null } terms }
         && (terms.TtlMs ?? _context.OptionsOf(request.Key.Bucket).TtlMs) != 0;

@@ -1,6 +1,7 @@
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
+using Dynamo.Core.Replicas;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Gossip;
@@ -9,14 +10,16 @@ namespace Dynamo.Actors.Gossip;
 internal static class OperatorChanges
 {
     public static bool Includes(IWireMessage message) =>
-        message is StageChange or StageSplit or ClearChanges or CommitPlan or CommitWhenPossible
-            or SetBucket or SetStaleReads or SetFeed or PatchBucket or ChangeGrants or AuditNote or SwitchLinearizable;
+        IsOfRing(message)
+            || message is SetBucket or SetStaleReads or SetFeed or PatchBucket or ChangeGrants or AuditNote or SwitchLinearizable;
 
     /// <param name="self">The node that received the message.</param>
     /// <returns>The new state (unchanged if refused) and the answer to send.</returns>
     public static (ClusterState State, IWireMessage Answer) Apply(
         ClusterView view, Member self, DynamoSettings settings, IWireMessage change, DateTimeOffset now)
     {
+        if (!IsOfRing(change) && IsUninformedFounder(view, settings))
+            return (view.State, new AdminRefused($"node {self.Id} {Completeness.Uninformed}"));
         if (change is ChangeGrants(var grants))
         {
             return Acknowledge(
@@ -47,6 +50,12 @@ internal static class OperatorChanges
             return (view.State, new AdminRefused(e.Message));
         }
     }
+
+    private static bool IsOfRing(IWireMessage message) =>
+        message is StageChange or StageSplit or ClearChanges or CommitPlan or CommitWhenPossible;
+
+    private static bool IsUninformedFounder(ClusterView view, DynamoSettings settings) =>
+        view.Ring.IsNone ? settings.Cluster.Founders.Contains(view.Self) : Completeness.MayLackBucketOptions(view.State);
 
     private static (ClusterState State, IWireMessage Answer) Acknowledge((ClusterState State, string? Refused) result) =>
         (result.State, result.Refused is { } reason ? new AdminRefused(reason) : new Acknowledged());

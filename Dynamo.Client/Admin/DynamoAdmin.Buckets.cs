@@ -71,7 +71,7 @@ public sealed partial class DynamoAdmin
     public async Task<bool> IsProtectedAsync(
         NodeAddress contact, string bucket, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var cluster = await _nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var cluster = await _nodes.FormedDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         return BucketOption.Protected.Get(cluster.State, bucket) > 0;
     }
 
@@ -94,7 +94,7 @@ public sealed partial class DynamoAdmin
     public async Task<bool> IsLinearizableAsync(
         NodeAddress contact, string bucket, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var cluster = await _nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var cluster = await _nodes.FormedDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         return cluster.State.IsLinearizable(bucket);
     }
 
@@ -113,7 +113,7 @@ public sealed partial class DynamoAdmin
         NodeAddress contact, IDynamoClient client, string bucket, TimeSpan timeout, Action? onDeleted = null,
         CancellationToken cancellation = default)
     {
-        var cluster = await _nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var cluster = await _nodes.FormedDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         var deleted = 0L;
         var drop = new BucketDrop(
             _nodes, cluster, client, bucket, timeout, onDeleted + (() => Interlocked.Increment(ref deleted)), cancellation);

@@ -68,7 +68,7 @@ public sealed partial class DynamoAdmin
     /// <inheritdoc cref="FeedsAsync" path="/*[not(self::summary)]"/>
     public async Task<IReadOnlyList<IndexInfo>> IndexesAsync(
         NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default) => await IndexesInAsync(
-            await _nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false), timeout, cancellation)
+            await _nodes.FormedDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false), timeout, cancellation)
                 .ConfigureAwait(false);
 
     internal async Task<IReadOnlyList<IndexInfo>> IndexesInAsync(
@@ -117,7 +117,7 @@ public sealed partial class DynamoAdmin
     private async Task<IndexDeclaration> WithParserAsync(
         NodeAddress contact, string bucket, string name, IndexDeclaration declaration, TimeSpan timeout, CancellationToken stop)
     {
-        var here = await _nodes.DirectoryAsync(contact, timeout, stop).ConfigureAwait(false);
+        var here = await _nodes.FormedDirectoryAsync(contact, timeout, stop).ConfigureAwait(false);
         var current = IndexGeneration.Of(here.State, bucket, name).Declaration;
         if (current is not null && current with { ReadsHourOffsets = false } == declaration) return current;
         if (here.State.Level < FeatureLevel.V0100) return declaration;

@@ -222,7 +222,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     internal async Task<bool> SpreadPlanAsync(
         NodeAddress contact, RingPlan plan, TimeSpan timeout, CancellationToken cancellation)
     {
-        var spread = new StateSpread(_nodes, contact, timeout, cancellation);
+        var spread = new StateSpread(_nodes, contact, timeout, cancellation) { IsOfRing = true };
         var here = await spread.UntilAsync(Agree, AgreementLimit).ConfigureAwait(false);
         if (!spread.IsAgreed)
             throw new DynamoUnavailableException($"the plan is committed at {contact}, but did not reach all nodes within {AgreementLimit.TotalSeconds:0}s");
@@ -238,7 +238,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     internal async Task<IReadOnlyList<NodeId>> SpreadAsync(
         NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var spread = new StateSpread(_nodes, contact, timeout, cancellation);
+        var spread = new StateSpread(_nodes, contact, timeout, cancellation) { IsOfRing = true };
         await spread.UntilAsync(
             (a, b) => a.Staged.SequenceEqual(b.Staged) && Splitting.IsStaged(a) == Splitting.IsStaged(b), AgreementLimit)
             .ConfigureAwait(false);

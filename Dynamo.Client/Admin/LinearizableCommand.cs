@@ -33,7 +33,7 @@ internal sealed class LinearizableCommand(
     /// </param>
     public Task<ChangedBucket> RunAsync(BucketPatch others) => CommandSteps.RunAsync(async steps =>
     {
-        var here = await nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var here = await nodes.FormedDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         await ValidateAsync(here, others).ConfigureAwait(false);
         if (await RepeatAsync(here, others).ConfigureAwait(false) is { } repeated) return repeated;
         if (isOn) return await TurnOnAsync(here, others, steps).ConfigureAwait(false);

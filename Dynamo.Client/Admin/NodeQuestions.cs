@@ -72,21 +72,20 @@ internal sealed class NodeQuestions(ActorSystem system)
     public async Task<string?> WhyUnreadyAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
     {
         var directory = await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
-        if (Completeness.MayLackBucketOptions(directory.State)) return "has not met a majority of the founders, and refuses writes";
+        if (Completeness.MayLackBucketOptions(directory.State)) return "has not met a majority of the founders, and refuses requests";
         return (await SiteAsync(node, directory, timeout, cancellation).ConfigureAwait(false)).WhyUnready;
     }
 
     /// <summary>The directory, once the node has a ring. A node that has just started empty knows only itself.</summary>
-    public async Task<ClusterDirectory> RingDirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
-    {
-        for (var (left, pause) = (timeout, TimeSpan.FromMilliseconds(100)); ; left -= pause)
-        {
-            var directory = await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
-            if (!directory.State.Ring.To.IsNone) return directory;
-            if (left <= TimeSpan.Zero) throw new DynamoUnavailableException($"node {directory.Node} has no ring yet");
-            await Pause(pause, cancellation).ConfigureAwait(false);
-        }
-    }
+    public Task<ClusterDirectory> RingDirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
+        AwaitDirectoryAsync(node, state => !state.Ring.To.IsNone, timeout, cancellation);
+
+    /// <summary>The directory, once the node knows the cluster's buckets and grants.</summary>
+    public Task<ClusterDirectory> FormedDirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
+        AwaitDirectoryAsync(node, Completeness.IsFormed, timeout, cancellation);
+
+    public static DynamoUnavailableException NotFormed(ClusterDirectory directory) =>
+        new($"node {directory.Node} {(directory.State.Ring.To.IsNone ? "has no ring yet" : Completeness.Uninformed)}");
 
     public Task<Wire.NodeStatus> StatusAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
         AskRootAsync<Wire.NodeStatus>(node, StatusRequest.Instance, timeout, cancellation);
@@ -161,6 +160,18 @@ internal sealed class NodeQuestions(ActorSystem system)
         catch (DynamoUnavailableException)
         {
             return null;
+        }
+    }
+
+    private async Task<ClusterDirectory> AwaitDirectoryAsync(
+        NodeAddress node, Func<ClusterState, bool> isReady, TimeSpan timeout, CancellationToken cancellation)
+    {
+        for (var (left, pause) = (timeout, TimeSpan.FromMilliseconds(100)); ; left -= pause)
+        {
+            var directory = await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
+            if (isReady(directory.State)) return directory;
+            if (left <= TimeSpan.Zero) throw NotFormed(directory);
+            await Pause(pause, cancellation).ConfigureAwait(false);
         }
     }
 

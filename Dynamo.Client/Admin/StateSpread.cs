@@ -20,6 +20,9 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
     /// <summary>The states that are compared include the links, which the directory of an older node lacks.</summary>
     public bool ReadsLinks { get; init; }
 
+    /// <summary>The ring is compared, which even a founder that has met too few others may change.</summary>
+    public bool IsOfRing { get; init; }
+
     /// <summary>The members that did not respond or did not agree.</summary>
     public IReadOnlyList<NodeId> Unreached { get; private set; } = [];
 
@@ -36,7 +39,10 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
 
         async Task<NodeAddress[]> DifferingAsync()
         {
-            here = await nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+            var asking = IsOfRing
+                ? nodes.RingDirectoryAsync(contact, timeout, cancellation)
+                : nodes.FormedDirectoryAsync(contact, timeout, cancellation);
+            here = await asking.ConfigureAwait(false);
             if (ReadsLinks)
             {
                 var links = await nodes.LinksAsync(here, timeout, cancellation).ConfigureAwait(false);

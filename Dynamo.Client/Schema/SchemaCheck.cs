@@ -66,7 +66,7 @@ internal sealed class SchemaCheck(IReadOnlyList<DeclaredBucket> buckets, Func<Dy
     {
         if (client is null) return Unchecked("no DynamoClient is registered");
         if (client.KnownDirectory is not { } cluster) return Unchecked("no node has responded yet");
-        if (cluster.State.Ring.To.IsNone || Completeness.MayLackBucketOptions(cluster.State))
+        if (!Completeness.IsFormed(cluster.State))
             return Unchecked($"node {cluster.Node} has not met its cluster yet");
         Finding[] findings =
         [

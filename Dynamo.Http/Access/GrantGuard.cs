@@ -53,7 +53,7 @@ internal sealed class GrantGuard(ActorSystem system, TimeSpan timeout, ILogger<T
         }
         catch (TimeoutException)
         {
-            throw new ProblemException(Problem.Of(503, "the node has no ring yet, or is confirming its membership") with
+            throw new ProblemException(Problem.Of(503, "the node has not met its cluster yet, or is confirming its membership") with
             {
                 MayHaveTakenEffect = false,
             });

@@ -66,8 +66,8 @@ internal sealed class BucketRoutes(NodeAccess node)
 
     private async Task GetAsync(HttpContext http)
     {
-        var cluster = await node.Admin.ClusterAsync(node.Self, TimeoutOf(http), http.RequestAborted);
-        await ShowAsync(http, new ChangedBucket(cluster.Directory, PathNames.BucketOf(http), []));
+        var here = await node.Admin.Nodes.FormedDirectoryAsync(node.Self, TimeoutOf(http), http.RequestAborted);
+        await ShowAsync(http, new ChangedBucket(here, PathNames.BucketOf(http), []));
     }
 
     private async Task PatchAsync(HttpContext http)
@@ -76,7 +76,7 @@ internal sealed class BucketRoutes(NodeAccess node)
         var (patch, isConfirmed) = BucketOrder.Read(
             bucket, await Body.JsonAsync(
                 http, node.MaxValueBytes, HttpJson.Plain.DictionaryStringJsonElement, BucketOrder.Example));
-        var cluster = await node.Admin.ClusterAsync(node.Self, timeout, http.RequestAborted);
+        var cluster = new ClusterInfo(await node.Admin.Nodes.FormedDirectoryAsync(node.Self, timeout, http.RequestAborted));
         var options = patch.Over(cluster.Bucket(bucket).Options);
         if (patch[BucketOption.Linearizable] == 1) options = LinearizableSwitch.Pinned(options);
         if (options.WhyNot(bucket) is { } reason)
@@ -130,7 +130,7 @@ internal sealed class BucketRoutes(NodeAccess node)
     private async Task ListAsync(HttpContext http, string? name, ChangedBucket? change)
     {
         var (bucket, timeout) = (PathNames.BucketOf(http), TimeoutOf(http));
-        var here = await node.Admin.DirectoryAsync(node.Self, timeout, http.RequestAborted);
+        var here = await node.Admin.Nodes.FormedDirectoryAsync(node.Self, timeout, http.RequestAborted);
         // A drop's response shows no index.
         var notes = HttpMethods.IsDelete(http.Request.Method) ? Task.FromResult(IndexNotes.None)
             : IndexNotes.ReadAsync(node.Client, here, bucket, timeout, http.RequestAborted, QueryText.PartyOf(http));

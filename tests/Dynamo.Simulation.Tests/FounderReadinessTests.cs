@@ -15,7 +15,7 @@ public sealed class FounderReadinessTests
         foreach (var node in cluster.Nodes.Skip(2)) cluster.Kill(node, losesTail: false);
         world.RunFor(TimeSpan.FromSeconds(15));
         Assert.False(TakesWrites());
-        Assert.Equal("has not met a majority of the founders, and refuses writes", WhyUnready());
+        Assert.Equal("has not met a majority of the founders, and refuses requests", WhyUnready());
 
         cluster.Start(cluster.Nodes[2]);
         world.RunFor(TimeSpan.FromSeconds(10));

@@ -5,6 +5,7 @@ using Dynamo.Cli.Shell;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Commands.Admin;
@@ -51,6 +52,23 @@ internal sealed class AdminCall(
 
     /// <inheritdoc cref="ClusterOptions.FindAsync"/>
     public Task<(NodeAddress Contact, ClusterInfo Cluster)> FindAsync() => cluster.FindAsync(parsed, Admin, Cancellation);
+
+    /// <summary>Finds a contact that knows the cluster's buckets and grants, and waits for one while the nodes start.</summary>
+    /// <exception cref="DynamoUnavailableException">No such contact answered.</exception>
+    public async Task<(NodeAddress Contact, ClusterInfo Cluster)> FindFormedAsync()
+    {
+        var first = await FindAsync();
+        if (Completeness.IsFormed(first.Cluster.Directory.State)) return first;
+        try
+        {
+            return await Contacts.FirstAsync(await ContactsAsync(), GossipTimeout, async contact =>
+                (contact, new ClusterInfo(await Admin.Nodes.FormedDirectoryAsync(contact, GossipTimeout, Cancellation))));
+        }
+        catch (DynamoUnavailableException)
+        {
+            throw NodeQuestions.NotFormed(first.Cluster.Directory);
+        }
+    }
 
     /// <inheritdoc cref="FindAsync"/>
     public async Task<ClusterInfo> ClusterAsync() => (await FindAsync()).Cluster;

@@ -59,7 +59,7 @@ internal static class BackupCommand
             if (call.Get(verify)) return await VerifyAsync(call, catalog, await FindAsync(call, catalog, call.Get(name)));
             if (call.Get(prune))
                 return await BackupPruning.RunAsync(call, files, call.Get(keep), call.Get(cluster), call.Get(accept));
-            var (contact, info) = await call.FindAsync();
+            var (contact, info) = await call.FindFormedAsync();
             var owner = Lineage.Of(info.Name, info.Directory.State);
             var pruned = call.Get(keep) is { } count
                 ? new PrunedBackup(files, owner, count, call.Cancellation) { AcceptsShrinkage = call.Get(accept) }

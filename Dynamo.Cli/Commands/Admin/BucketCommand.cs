@@ -26,7 +26,7 @@ internal static class BucketCommand
         {
             var bucket = call.Get(name)!;
             if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new UsageException(reason);
-            var (contact, cluster) = await call.FindAsync();
+            var (contact, cluster) = await call.FindFormedAsync();
             var former = new ChangedBucket(cluster.Directory, bucket, []);
             var patch = flags.Aggregate(new BucketPatch(bucket), (all, flag) => all.With(flag.Option, call.Get(flag))) with
             {

@@ -39,7 +39,7 @@ internal static class DropBucketCommand
     {
         try
         {
-            var (contact, _) = await call.FindAsync();
+            var (contact, _) = await call.FindFormedAsync();
             var here = await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation);
             return here.PeersOf(bucket) is { Length: > 0 } peers ? [here.Name, .. peers] : [];
         }
@@ -58,7 +58,7 @@ internal static class DropBucketCommand
 
     private static async Task<(long Deleted, IReadOnlyList<NodeId> Unreached)> DropAsync(AdminCall call, string bucket)
     {
-        var ((contact, _), dynamo, deleted) = (await call.FindAsync(), await call.ConnectAsync(), 0L);
+        var ((contact, _), dynamo, deleted) = (await call.FindFormedAsync(), await call.ConnectAsync(), 0L);
         try
         {
             var unreached = await call.Admin.DropBucketAsync(contact, dynamo, bucket, call.Timeout, Count, call.Cancellation);

@@ -83,7 +83,7 @@ internal static class GrantCommands
     /// <param name="credential">The table shows only its grants; null: all.</param>
     private static async Task<int> RunAsync(AdminCall call, string? credential, Func<NodeAddress, Task<GrantReport>> command)
     {
-        var report = await call.AnyAsync(command);
+        var report = await command((await call.FindFormedAsync()).Contact);
         foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
         UnreachedNodes.Warn(report.Unreached, "they enforce their former grants until gossip reaches them");
         if (call.IsJson) JsonLine.PrintDocument(GrantsDocument.Of(report));

@@ -35,7 +35,7 @@ internal static class IndexCommands
         {
             var names = (Bucket: call.Get(bucket), Index: call.Get(name));
             if (!call.Get(folds) && (call.Get(path) ?? call.Get(sort) ?? call.Get(type)) is null)
-                return await ShowAsync(call, (await call.FindAsync()).Contact, names, change: null);
+                return await ShowAsync(call, (await call.FindFormedAsync()).Contact, names, change: null);
             if (names is not ({ } source, { } index) || call.Get(path) is not { } field)
                 throw new UsageException("a declaration needs a bucket, the index's name and --path");
             var (contact, change) = await SetAsync(call, source, index, new(field)
@@ -73,7 +73,7 @@ internal static class IndexCommands
     private static async Task<(NodeAddress, ChangedBucket)> SetAsync(
         AdminCall call, string bucket, string name, IndexDeclaration? declaration)
     {
-        var (contact, _) = await call.FindAsync();
+        var (contact, _) = await call.FindFormedAsync();
         var change = await call.Admin.SetIndexAsync(contact, bucket, name, declaration, call.Timeout, call.Cancellation);
         call.Steps.Done($"index {name}");
         UnreachedNodes.Warn(change.Unreached);

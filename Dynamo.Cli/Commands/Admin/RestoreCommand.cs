@@ -46,7 +46,7 @@ internal static class RestoreCommand
             using var files = BackupTargets.Open(call.Get(target)!);
             var catalog = new BackupCatalog(files);
             var backup = await BackupCommand.FindAsync(call, catalog, call.Get(name));
-            var (contact, cluster) = await call.FindAsync();
+            var (contact, cluster) = await call.FindFormedAsync();
             IReadOnlyList<string> warnings = [];
             if (call.Get(name) is null)
             {

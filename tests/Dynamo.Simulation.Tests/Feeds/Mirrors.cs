@@ -61,16 +61,8 @@ internal static class Mirrors
             MaxAbsence = scenario.HasAbsentConsumer ? 25 : 2,
         };
 
-        Core.Membership.NodeAddress[] Contacts()
-        {
-            SimNode[] nodes = [.. cluster.Members.Where(node => node.Process is { IsAlive: true, IsPaused: false })];
-            if (nodes.Any(IsLonely)) cluster.Hazards.Add(Known.Hazard.FeedOrderBesideLonelyFounder);
-            return [.. nodes.Select(node => node.Address)];
-        }
-
-        // An order waits for its contact's ring, which the contact may then found alone.
-        static bool IsLonely(SimNode node) => node.Disk.Losses.Count > 0
-            && (node.FullState.Ring.To.IsNone || Core.Replicas.Completeness.MayLackBucketOptions(node.FullState));
+        Core.Membership.NodeAddress[] Contacts() =>
+            [.. cluster.Members.Where(node => node.Process is { IsAlive: true, IsPaused: false }).Select(node => node.Address)];
 
         // A record may be reaped, moved or lost while its event waits, so a disk counts if it has ever held the state.
         string? WhyNotHeld(DynamoKey key, CausalContext clock)

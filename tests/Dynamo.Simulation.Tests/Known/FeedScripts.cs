@@ -1,3 +1,4 @@
+using Dynamo.Client;
 using Dynamo.Simulation.Tests.Feeds;
 using Dynamo.Tests.Checker;
 
@@ -6,7 +7,7 @@ namespace Dynamo.Simulation.Tests.Known;
 /// <summary>Scripts for faults of change feeds.</summary>
 internal static class FeedScripts
 {
-    /// <summary>A founder that has lost its disk and reaches no peer takes an order to lengthen a feed's retention.</summary>
+    /// <summary>A founder that has lost its disk and reaches no peer gets an order to lengthen a feed's retention.</summary>
     public static SimulationRun LengthenFeedAtLonelyNode()
     {
         using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
@@ -19,9 +20,8 @@ internal static class FeedScripts
         run.Start(lonely);
         run.Pass(12);
 
-        run.Cluster.Hazards.Add(Hazard.FeedOrderBesideLonelyFounder);
         var (admin, timeout) = (run.Cluster.Admin("changer"), TimeSpan.FromSeconds(2));
-        run.Await(admin.SetFeedAsync(lonely.Address, Workload.Plain, 2 * mirror.Copy.Retention, timeout));
+        run.Await(DynamoResult.OfAsync(admin.SetFeedAsync(lonely.Address, Workload.Plain, 2 * mirror.Copy.Retention, timeout)));
         run.Start(run.Nodes[1..]);
         run.Pass(10);
 

@@ -3,9 +3,6 @@ namespace Dynamo.Simulation.Tests.Known;
 /// <summary>The circumstances of a known fault. The code that brings them about notes them in the cluster.</summary>
 public enum Hazard
 {
-    /// <summary>A feed is changed while a founder that has lost its disk knows no majority.</summary>
-    FeedOrderBesideLonelyFounder,
-
     /// <summary>A linearizable collection is queried while no majority of its primaries can store a vote.</summary>
     TooFewVoters,
 

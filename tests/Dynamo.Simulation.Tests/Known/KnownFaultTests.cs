@@ -39,6 +39,8 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
     internal static IEnumerable<Func<SimulationRun>> Fixed =>
     [
         MemberScripts.ReadStaleFromLonelyNode,
+        MemberScripts.ReadRegisterFromLonelyNode,
+        FeedScripts.LengthenFeedAtLonelyNode,
         () => LinkScripts.CrashCollectorsInTurn(WireMutation.None),
         LinkScripts.RestoreThroughJoiningNode,
         MemberScripts.RestartFirstFounders,

@@ -1,4 +1,3 @@
-using Dynamo.Core.Replicas;
 using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
@@ -20,16 +19,6 @@ internal static class KnownFaults
 {
     public static IReadOnlyList<KnownFault> All { get; } =
     [
-        // The node cannot tell the bucket from an ordinary one, in which it must serve the stale get.
-        new("stale-get-of-unknown-linearizable-bucket", MemberScripts.ReadRegisterFromLonelyNode, (found, world) =>
-            found.Rule == Rule.Linearizable && found.Text.Contains(" stale shows []", StringComparison.Ordinal)
-            && world.Cluster!.Nodes.Any(node => node.Process.IsAlive && Completeness.MayLackBucketOptions(node.FullState))),
-
-        // The node knows no feed, so it starts one, which wins over the cluster's.
-        new("feed-restarted-by-lonely-founder", FeedScripts.LengthenFeedAtLonelyNode, (found, world) =>
-            Breaks(Hazard.FeedOrderBesideLonelyFounder, Rule.FeedCursors)(found, world)
-            && found.Text.Contains("the feed was turned on again", StringComparison.Ordinal)),
-
         // The refused put leaves a promise on one primary. A read of that item then needs a round, which must write.
         new("read-after-a-put-that-failed-disks-refuse", RegisterScripts.QueryAfterRefusedPut, (found, world) =>
             Breaks(Hazard.TooFewVoters, Rule.Available)(found, world)

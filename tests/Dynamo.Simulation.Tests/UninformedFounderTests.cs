@@ -1,0 +1,99 @@
+using Dynamo.Client;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Patches;
+using Dynamo.Core.Replicas;
+using Dynamo.Protocol;
+using Dynamo.Simulation.Tests.World;
+
+namespace Dynamo.Simulation.Tests;
+
+public sealed class UninformedFounderTests
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    public static TheoryData<int, double> Boots => new() { { 1, 0 }, { 2, 12 }, { 3, 0.3 }, { 3, 12 } };
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(12)]
+    public void A_founder_with_a_new_disk_takes_no_change_and_serves_no_stale_read(int secondsAlone) => OwnThread.Run(() =>
+    {
+        using var cluster = new SimCluster(new SimWorld(1), new(Nodes: 3));
+        var (admin, lonely) = (cluster.Admin("admin"), cluster.Nodes[0]);
+        cluster.AwaitFounding();
+        cluster.Run(admin.ChangeBucketAsync(lonely.Address, "sessions", old => old with { TtlMs = 60_000 }, Timeout), 2 * Timeout);
+        foreach (var node in cluster.Nodes) cluster.Kill(node, losesTail: false);
+        lonely.Disk.Wipe();
+        cluster.Start(lonely);
+        cluster.World.RunFor(TimeSpan.FromSeconds(secondsAlone));
+
+        // An older command does not wait.
+        var order = new PatchBucket(new BucketPatch("sessions").With(BucketOptions.Default));
+        var refused = DynamoResult.OfAsync(admin.Nodes.AskGossiperAsync<BucketSet>(lonely.Address, order, Timeout, default));
+        Assert.Equal($"node n1 {Completeness.Uninformed}", cluster.Run(refused, 2 * Timeout).Error?.Message);
+        var stale = cluster.Client("app", resendsPuts: false).TryGetAsync("k", new() { AllowStale = true });
+        Assert.IsType<DynamoUnavailableException>(cluster.Run(stale, Timeout).Error);
+
+        var change = admin.ChangeBucketAsync(lonely.Address, "sessions", old => old with { Quorum = old.Quorum with { W = 3 } }, Timeout);
+        cluster.World.RunFor(TimeSpan.FromSeconds(12));
+        foreach (var node in cluster.Nodes.Skip(1)) cluster.Start(node);
+        var options = cluster.Run(change, 2 * Timeout).Options;
+        Assert.Equal((60_000, 3), (options.TtlMs, options.Quorum.W));
+    });
+
+    [Theory]
+    [MemberData(nameof(Boots))]
+    public void A_command_beside_the_first_founder_waits_for_the_others_in_every_order(int founders, double secondsApart)
+    {
+        foreach (var order in Orders([.. Enumerable.Range(0, founders)])) OwnThread.Run(() => Boot(order, secondsApart));
+    }
+
+    [Theory]
+    [Trait("Level", "Soak")]
+    [InlineData(0.3)]
+    [InlineData(6)]
+    public void So_it_does_with_five_founders(double secondsApart) =>
+        A_command_beside_the_first_founder_waits_for_the_others_in_every_order(5, secondsApart);
+
+    [Fact]
+    public void A_rename_in_place_needs_no_living_seed() => OwnThread.Run(() =>
+    {
+        using var cluster = new SimCluster(new SimWorld(1), new(Nodes: 3));
+        var client = cluster.Client("app", resendsPuts: false);
+        cluster.AwaitFounding();
+        cluster.Run(client.OverwriteAsync("k", new byte[1]), Timeout);
+
+        cluster.SwapDisks([.. cluster.Nodes], node =>
+            node.Overrides += "\ndynamo.cluster { name = north, former-name = sim, seeds = [\"gone:7100\"] }\n");
+        cluster.World.RunFor(TimeSpan.FromSeconds(15));
+
+        Assert.True(cluster.Run(client.GetAsync("k", new(R: 3)), Timeout).IsFound);
+        Assert.Equal("north", client.Datacenter);
+    });
+
+    private static IEnumerable<int[]> Orders(int[] left) => left.Length == 0 ? [[]]
+        : left.SelectMany(first => Orders([.. left.Except([first])]).Select(rest => (int[])[first, .. rest]));
+
+    private static void Boot(int[] order, double secondsApart)
+    {
+        using var cluster = new SimCluster(new SimWorld(1), new(Nodes: order.Length));
+        SimNode[] nodes = [.. order.Select(index => cluster.Nodes[index])];
+        foreach (var node in nodes)
+        {
+            cluster.Kill(node, losesTail: false);
+            node.Disk.Wipe();
+        }
+        cluster.Start(nodes[0]);
+        var command = cluster.Admin("admin").SetProtectedAsync(nodes[0].Address, "orders", isProtected: true, Timeout);
+        foreach (var node in nodes.Skip(1))
+        {
+            cluster.World.RunFor(TimeSpan.FromSeconds(secondsApart));
+            cluster.Start(node);
+        }
+
+        cluster.Run(command, 2 * Timeout);
+        cluster.World.RunFor(TimeSpan.FromSeconds(10));
+        Assert.All(nodes, node => Assert.Equal(1, BucketOption.Protected.Get(node.FullState, "orders")));
+        cluster.Run(cluster.Client("app", resendsPuts: false).OverwriteAsync("k", new byte[1]), Timeout);
+    }
+}
