@@ -118,7 +118,8 @@ public sealed partial class DynamoClient
                 var response = await _system.AskFromOutside<IWireMessage>(
                     NodePaths.GossiperAt(_system, member.Address), new DirectoryRequest(known.StateHash),
                     _options.AttemptTimeout, cancellation).ConfigureAwait(false);
-                var state = (response as ClusterDirectory ?? known).State;
+                var (name, state) = response is ClusterDirectory its ? (its.ClusterName, its.State) : (known.ClusterName, known.State);
+                if (name != known.ClusterName) continue;
                 // Commands do not wait for a node that has left, so its state may lack their changes.
                 if (!state.Ring.To.IsNone && !state.IsGone(member.Id)) return state;
             }

@@ -11,6 +11,7 @@ using Dynamo.Core.FailureDetection;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
@@ -51,6 +52,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private readonly ForeignPeers _foreign;
     private readonly Reconciler[] _reconcilers;
     private readonly RollCaller _rollCalls;
+    private readonly SavedAddresses _addresses;
     private readonly StoreFence _fence = StoreFence.Of(Context.System);
     private readonly CurrentMode _mode = CurrentMode.Of(Context.System);
     private readonly Clocks _clocks;
@@ -100,6 +102,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             this, settings.Cluster.Founders, _life, _warnings, peer => GossiperAt(peer).Tell(Syn()), Context);
         _admission = new PeerAdmission(
             this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals, _mismatches, _store);
+        _addresses = new SavedAddresses(settings.Storage.Rename is not null, AdmittedPeers.Of(Context.System).Contains);
         _reconcilers = Reconcilers.Of(settings, engine);
         _rollCalls = new RollCaller(this, settings, engine, Context, _store);
         _view = _view with { State = _store.On(new StoreEvent.Opened()) };
@@ -208,9 +211,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _mismatches.NoteOutvoted(isOutvoted);
         _fence.NoteOutvoted(isOutvoted);
         PublishOpinions();
-        _access.SetCurrent(!_view.Ring.IsNone && (_access.Policy.IsOpen ? _life.ShowsDirectory : _life.IsServing));
-        if (!wasServing) Publish();
-        else if (!_life.IsServing) Tell(_view with { IsInDoubt = true });
+        _access.SetCurrent(Completeness.IsFormed(_view.State) && (_access.Policy.IsOpen ? _life.ShowsDirectory : _life.IsServing));
+        if (_addresses.Update(_view) || !wasServing) Publish();
+        if (wasServing && !_life.IsServing) Tell(_view with { IsInDoubt = true });
     }
 
     private void OnGossip(IGossip gossip)
@@ -292,6 +295,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         foreach (var peer in _rounds.Next(_detection.Peers, _detection.Opinions.IsUnreachable, _view.State, _self.Address, _detection.NowMs)) GossiperAt(peer).Tell(syn);
         foreach (var member in _store.Awaited.Concat(_levels.Unheard(_view.State)))
             GossiperAt(member.Address).Tell(syn);
+        foreach (var address in _addresses.ToAsk(_settings.Cluster.Seeds, _self.Address)) GossiperAt(address).Tell(syn);
     }
 
     // Replacing a provisional ring ends the founding, so the level is chosen first.
@@ -462,14 +466,20 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private void OnDirectoryRequest(DirectoryRequest request)
     {
         RecentClients.Of(Context.System).Heard(Sender, Context.System.Scheduler.MonotonicClock);
-        Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _mode.Value.IsDrained));
+        Sender.Tell(DirectoryFor(request));
     }
 
     private void OnSavedDirectoryRequest()
     {
-        var directory = Directories.Answer(DirectoryRequest.Whole, _settings, _view, _hash, _mode.Value.IsDrained);
+        var directory = DirectoryFor(DirectoryRequest.Whole);
         var refusal = new AdminRefused($"node {_self.Id} cannot save the cluster's state");
         _saver.SaveAsync(_view).PipeTo(Sender, Self, () => directory, _ => refusal);
+    }
+
+    private IWireMessage DirectoryFor(DirectoryRequest request)
+    {
+        var (view, hash) = _addresses.Shown(_view, _hash);
+        return Directories.Answer(request, _settings, view, hash, _mode.Value.IsDrained);
     }
 
     private void OnLastBackup(LastBackup backup)
@@ -517,7 +527,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void Tell(ClusterView view)
     {
-        var changed = new ViewChanged(view, _hash)
+        var (shown, hash) = _addresses.Shown(view, _hash);
+        var changed = new ViewChanged(shown, hash)
         {
             Time = _clocks.Time,
             ReapableUpTo = _rollCalls.ReapableUpTo,

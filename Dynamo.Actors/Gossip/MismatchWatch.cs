@@ -16,6 +16,7 @@ internal sealed class MismatchWatch(
     Action<NodeAddress> openRound, IActorContext context)
 {
     private readonly Mismatches _mismatches = new();
+    private readonly AdmittedPeers _admitted = AdmittedPeers.Of(context.System);
     private (int Rejecters, bool AreMajority) _reported;
     private bool _isOutvoted;
 
@@ -37,7 +38,9 @@ internal sealed class MismatchWatch(
 
     public void Admitted(IGossip gossip, NodeAddress address)
     {
-        if (_mismatches.Admit(address, comparedSettings: gossip is GossipSyn or GossipAck or GossipMarks)) Publish();
+        var hasEnded = _mismatches.Admit(address, comparedSettings: gossip is GossipSyn or GossipAck or GossipMarks);
+        if (_mismatches.Disown(gossip.From.Node) || hasEnded) Publish();
+        if (!_mismatches.Contains(address)) _admitted.Add(address);
     }
 
     /// <summary>A node that another history has outvoted is out of service too.</summary>
@@ -52,12 +55,13 @@ internal sealed class MismatchWatch(
     {
         if (_mismatches.IsEmpty) return;
         _mismatches.Expire(node.NowMs);
-        foreach (var peer in Peers.Where(_mismatches.Addresses.Contains)) openRound(peer);
+        foreach (var peer in Peers.Where(_mismatches.Contains)) openRound(peer);
         Publish();
     }
 
     public void Publish()
     {
+        _admitted.Remove(_mismatches.Addresses);
         context.Parent.Tell(new MismatchedPeers(_mismatches.Addresses));
         var (before, ring) = (_reported, Ring);
         _reported = (_mismatches.Rejecters(ring, node.State).Length, _mismatches.IsRejectedByMost(ring, node.State));

@@ -55,9 +55,10 @@ public sealed class DynamoUpdate
     /// </exception>
     public static DynamoUpdate Map(IEnumerable<KeyValuePair<string, DynamoUpdate>> updates, IEnumerable<DynamoField>? removes = null)
     {
+        ArgumentNullException.ThrowIfNull(updates);
         var fields = ImmutableArray.CreateBuilder<FieldUpdate>();
         var known = new HashSet<Field>();
-        foreach (var (name, update) in NotNull.Of(updates))
+        foreach (var (name, update) in updates)
         {
             if (name is null) throw new ArgumentException("a field's name is null", nameof(updates));
             if (update is null) throw new ArgumentException($"the update of the field {name} is null", nameof(updates));

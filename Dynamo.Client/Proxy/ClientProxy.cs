@@ -1,9 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
+using Akka.Remote;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Links;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -38,6 +40,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private readonly CallQueue _queue;
     private readonly HedgedReads _hedges;
     private readonly Outbox _outbox = new();
+    private readonly HeldCalls _held = new();
 
     // Cached to avoid a delegate allocation per request.
     private readonly Func<NodeId, Backlog> _backlogOf;
@@ -99,7 +102,11 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             case CallsSubmitted: OnCallsSubmitted(); break;
             case ClientReplies replies: OnReplies(replies); break;
             case DeadLetter { Message: ClientBatch batch } unsent when unsent.Sender.Equals(Self): OnUnsent(batch); break;
+            case DeadLetter { Message: DirectoryRequest unsent }:
+                Release(held => ReferenceEquals(held.Check, unsent));
+                break;
             case DeadLetter: break;
+            case DisassociatedEvent lost: _cluster.Disconnected(_cluster.AddressOf(lost.RemoteAddress)); break;
             case Flush:
                 if (OnFlush()) return;
                 break;
@@ -108,7 +115,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             case Due.Contacts: LookForContacts(); break;
             case Due.Refresh: _cluster.AskDirectory(Now); break;
             case ClusterDirectory directory: OnDirectory(directory); break;
-            case DirectoryUnchanged unchanged: _cluster.Use(unchanged, Sender); break;
+            case DirectoryUnchanged unchanged: OnUnchanged(unchanged, _cluster.AddressOf(Sender.Path.Address)); break;
             default: Unhandled(message); return;
         }
         EndTurn();
@@ -203,6 +210,11 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     // Each attempt is checked, because the directory may change between two of them.
     private void Send(Call call, NodeId node, TimeSpan timeout, bool isAgain, TimeSpan now)
     {
+        if (!_cluster.IsChecked(node))
+        {
+            Hold(call, new CallStep.Send(node, timeout, isAgain));
+            return;
+        }
         if (_cluster.WhyNotLinearizable(call.Request) is not { } refusal)
         {
             _attempts.Send(call, node, timeout, isAgain, now);
@@ -210,6 +222,22 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         }
         _cluster.Doubt(now);
         End(call, isAgain ? Failures.Unclear(RequestFailed.Of(0, refusal)) : DynamoBadRequestException.Of(refusal));
+    }
+
+    private void Hold(Call call, CallStep.Send step)
+    {
+        // A node's own client gets no response that would end the wait.
+        if (_cluster.IsInsideContact) Do(call, call.Route.NotSent(step.Node, _router, Now));
+        else _held.Add(call, step, _cluster.Check);
+    }
+
+    private void ReleaseFor(NodeAddress address) =>
+        Release(held => _router.AddressOf(held.Step.Node) == address || _cluster.IsChecked(held.Step.Node));
+
+    private void Release(Predicate<HeldCall> filter)
+    {
+        foreach (var (call, step, _) in _held.Take(filter))
+            Do(call, _cluster.IsChecked(step.Node) ? step : call.Route.NotSent(step.Node, _router, Now));
     }
 
     // False when a node has left the cluster since its requests were queued: they were queued again for others, to be sent now.
@@ -258,14 +286,15 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private void LookForContacts()
     {
-        if (_cluster.Directory is null) _cluster.LookForContacts();
-        else Timers.Cancel("contacts");
+        _cluster.LookForContacts();
+        if (_cluster.Directory is not null) Timers.Cancel("contacts");
     }
 
     private void OnSweep()
     {
         var now = Now;
         _starvation.Swept(now);
+        Release(held => held.Call.Route.IsDue(now));
         List<Call>? due = null;
         foreach (var call in _calls.All)
             if (call.IsInFlight ? call.Route.IsDue(now) : now >= call.Deadline) (due ??= []).Add(call);
@@ -335,10 +364,18 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _completions.End(call);
     }
 
+    private void OnUnchanged(DirectoryUnchanged unchanged, NodeAddress from)
+    {
+        _cluster.Use(unchanged, from);
+        ReleaseFor(from);
+    }
+
     private void OnDirectory(ClusterDirectory directory)
     {
         var isFirst = _cluster.Directory is null;
-        if (!_cluster.TryUse(directory)) return;
+        var isUsed = _cluster.TryUse(directory, Now);
+        if (directory.State.Members.TryGetValue(directory.Node, out var source)) ReleaseFor(source.Address);
+        if (!isUsed) return;
         _completions.Directory = directory;
         RefreshEvery(DirectoryQuestions.IntervalFor(directory.State, _options.RefreshInterval));
         if (isFirst) _completions.Connected();

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Configuration;
+using Akka.Remote;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Errors;
@@ -21,6 +22,11 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     private readonly DirectoryQuestions _questions = new(random, options.Contacts);
     private readonly Dictionary<NodeId, IActorRef> _coordinators = [];
     private readonly ConnectionLog _log = new(options.Loggers.CreateLogger("Dynamo.Client"));
+    private readonly HomeCluster _home = new(options.AttemptTimeout);
+
+    // The addresses that have responded as nodes of the home cluster on their current connections.
+    private readonly HashSet<NodeAddress> _checked = [];
+    private readonly AdmittedPeers _admitted = AdmittedPeers.Of(system);
     private IActorRef _entrance = ActorRefs.Nobody;
 
     // The last state from a node that knows the buckets' options. A founder that has lost its disk and is alone does not.
@@ -35,23 +41,27 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     public bool UsesTcp => system.Provider.DefaultAddress.Protocol.EndsWith(".tcp", StringComparison.Ordinal);
 
     /// <summary>The only contact is the node in whose actor system the client runs.</summary>
-    public bool IsInsideContact => options.Contacts is [var contact]
+    public bool IsInsideContact { get; } = options.Contacts is [var contact]
         && contact.Host == system.Provider.DefaultAddress.Host && contact.Port == system.Provider.DefaultAddress.Port;
 
-    /// <summary>Opens the way to the contacts. The entrance is a child of the proxy.</summary>
+    /// <summary>Opens the way to the contacts, and asks each, which shows if they mix clusters.</summary>
+    /// <param name="context">The proxy's. The entrance is its child.</param>
     public void Open(IUntypedActorContext context)
     {
         var contacts = options.Contacts.Select(c => NodePaths.ContactPoint(system.Provider.DefaultAddress, c)).ToImmutableHashSet();
         _entrance = context.ActorOf(ClusterClient.Props(ClusterClientSettings.Create(system).WithInitialContacts(contacts)), "entrance");
+        if (IsInsideContact) return;
+        system.EventStream.Subscribe(proxy, typeof(DisassociatedEvent));
+        foreach (var contact in options.Contacts) Ask(contact);
     }
 
     /// <summary>
-    /// No contact has answered yet. Akka.Remote drops what is sent to a node by another address than its own: by "localhost", or by an IP address where the node has a name. So
-    /// each contact is asked for its own address, and then for the directory.
+    /// Akka.Remote drops what is sent to a node by another address than its own: by "localhost", or by an IP address where the node has a name. So
+    /// each silent contact is asked for its own address, and then for the directory.
     /// </summary>
     public void LookForContacts()
     {
-        foreach (var contact in options.Contacts) _ = LookForAsync(contact);
+        foreach (var contact in options.Contacts.Where(contact => !_home.HasResponded(contact))) _ = LookForAsync(contact);
     }
 
     public void AskDirectory(TimeSpan now)
@@ -82,17 +92,22 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
             if (Router.State!.Members.TryGetValue(node, out var member)) Ask(member.Address);
     }
 
-    /// <returns>False when the client knows better.</returns>
-    public bool TryUse(ClusterDirectory directory)
+    /// <returns>False when the client knows better, or the directory is another cluster's.</returns>
+    public bool TryUse(ClusterDirectory directory, TimeSpan now)
     {
-        // Contacts may mix data centres. The client stays with the cluster that responded first, or with its
-        // successor at the same addresses.
-        if (Directory is { } known && known.ClusterName != directory.ClusterName
-            && !known.State.Present.IntersectBy(directory.State.Present.Select(m => m.Address), m => m.Address).Any())
+        var seen = ClusterSighting.Of(directory.ClusterName, directory.Node, directory.State);
+        var verdict = _home.Judge(seen, now);
+        if (verdict == SightingVerdict.NewRival) AskAllMembers(now);
+        var isUsed = verdict is SightingVerdict.Home or SightingVerdict.Successor
+            && Router.TryUse(directory.Node, directory.State, directory.Unreachable);
+        if (!isUsed && verdict != SightingVerdict.Home)
+        {
+            Disconnected(seen.Source);
             return false;
+        }
+        if (isUsed) _home.Use(seen, isSuccessor: verdict == SightingVerdict.Successor);
         _questions.Answered();
-        var isUsed = Router.TryUse(directory.Node, directory.State, directory.Unreachable);
-        Router.Reach.Heard(directory.Node);
+        Heard(directory.Node, seen.Source);
         if (!isUsed) return false;
         Directory = directory;
         if (!Completeness.MayLackBucketOptions(directory.State)) _informed = directory.State;
@@ -100,15 +115,38 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         return true;
     }
 
-    public void Use(DirectoryUnchanged unchanged, IActorRef from)
+    /// <summary>The node has the state that the client knows, and so is of its cluster.</summary>
+    public void Use(DirectoryUnchanged unchanged, NodeAddress address)
     {
         _questions.Answered();
-        // A node in the client's own process has an address without a host.
-        var address = from.Path.Address.Host is null ? system.Provider.DefaultAddress : from.Path.Address;
-        if (Router.NodeAt(new NodeAddress(address.Host, address.Port ?? 0)) is not { } node) return;
+        if (Router.NodeAt(address) is not { } node) return;
         Router.Use(node, unchanged.Unreachable);
         // A node that names itself is being drained: it takes no requests, and those sent while it ends would get no answer.
-        if (!unchanged.Unreachable.Contains(node)) Router.Reach.Heard(node);
+        if (!unchanged.Unreachable.Contains(node)) Heard(node, address);
+    }
+
+    /// <summary>The address of the node that has an actor. One in the client's own process has no host.</summary>
+    public NodeAddress AddressOf(Address address) =>
+        address.Host is null ? AddressOf(system.Provider.DefaultAddress) : new NodeAddress(address.Host, address.Port ?? 0);
+
+    /// <summary>Whether requests may go to a member: the process at its address is known to be of the client's cluster.</summary>
+    public bool IsChecked(NodeId node) =>
+        Router.AddressOf(node) is not { } address || (IsInsideContact ? IsAdmitted(address) : _checked.Contains(address));
+
+    /// <summary>Asks a member which cluster it is of.</summary>
+    /// <returns>The request. A dead letter has this instance, but not its recipient.</returns>
+    public DirectoryRequest Check(NodeId node)
+    {
+        var request = Question();
+        NodePaths.GossiperAt(system, Directory!.State.Members[node].Address).Tell(request, proxy);
+        return request;
+    }
+
+    /// <summary>The next connection to the address may reach another process.</summary>
+    public void Disconnected(NodeAddress address)
+    {
+        if (_checked.Remove(address) && Router.NodeAt(address) is { } node && Router.Reach.Answers(node))
+            Router.Reach.Forget(node);
     }
 
     /// <summary>The options of the key's bucket.</summary>
@@ -144,6 +182,24 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         return _coordinators[node] = NodePaths.Of(system, node, member.Address, NodePaths.Coordinator);
     }
 
+    private void Heard(NodeId node, NodeAddress address)
+    {
+        Router.Reach.Heard(node);
+        _checked.Add(address);
+        foreach (var other in _home.Responded(address)) _log.TwoClusters(_home.Home!, other);
+    }
+
+    private void AskAllMembers(TimeSpan now)
+    {
+        foreach (var member in Directory!.State.Present)
+        {
+            Router.Reach.Asked(member.Id, now);
+            Ask(member.Address);
+        }
+    }
+
+    private bool IsAdmitted(NodeAddress address) => address == options.Contacts[0] || _admitted.Contains(address);
+
     private async Task LookForAsync(NodeAddress contact)
     {
         using var limit = new CancellationTokenSource(NameLimit);
@@ -173,7 +229,12 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         _entrance.Tell(request, proxy);
     }
 
-    private void Ask(NodeAddress address) => NodePaths.GossiperAt(system, address).Tell(Question(), proxy);
+    // A node's own client lets its node gossip with a stranger first.
+    private void Ask(NodeAddress address)
+    {
+        if (!IsInsideContact || IsAdmitted(address)) NodePaths.GossiperAt(system, address).Tell(Question(), proxy);
+        else NodePaths.GossiperAt(system, options.Contacts[0]).Tell(new Introduce(address), proxy);
+    }
 
     private DirectoryRequest Question() => new(Directory?.StateHash ?? 0);
 }

@@ -28,6 +28,10 @@ internal sealed partial class ConnectionLog(ILogger logger)
         }
     }
 
+    [LoggerMessage(5, LogLevel.Error,
+        "Nodes of two clusters respond: this client stays with {Used}, and ignores {Ignored}. Check its contacts")]
+    public partial void TwoClusters(ClusterSighting used, ClusterSighting ignored);
+
     [LoggerMessage(1, LogLevel.Information, "Connected to a cluster of {Members} members, ring epoch {Epoch}")]
     private partial void Found(int members, long epoch);
 

@@ -198,6 +198,9 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
         }
     }
 
+    /// <summary>Null: the node is no present member.</summary>
+    internal NodeAddress? AddressOf(NodeId node) => _present.Find(node)?.Address;
+
     /// <summary>The present member at an address, or null.</summary>
     public NodeId? NodeAt(NodeAddress address)
     {

@@ -23,13 +23,18 @@ internal sealed class Mismatches
 
     public ImmutableHashSet<NodeAddress> Addresses => [.. _peers.Keys];
 
+    public bool Contains(NodeAddress address) => _peers.ContainsKey(address);
+
     /// <param name="isRejecter">The peer has refused this node's gossip. False: this node has refused the peer's.</param>
     /// <returns>True: the mismatch or the rejection is new.</returns>
     public bool Note(NodeId node, NodeAddress address, Refusal kind, bool isRejecter, long nowMs)
     {
         var known = _peers.GetValueOrDefault(address);
         if (kind is Refusal.Gone or Refusal.NameTaken || (known is null && _peers.Count >= MaxPeers)) return false;
-        var peer = _peers[address] = new(node, kind, isRejecter || known is { IsRejecter: true }, nowMs + LifetimeMs);
+        var peer = _peers[address] = new(node, kind, isRejecter || known is { IsRejecter: true }, nowMs + LifetimeMs)
+        {
+            IsNamesake = known is { IsNamesake: true } && kind == Refusal.OtherCluster,
+        };
         return known?.IsRejecter != peer.IsRejecter;
     }
 
@@ -38,6 +43,19 @@ internal sealed class Mismatches
     public bool Admit(NodeAddress address, bool comparedSettings) =>
         _peers.TryGetValue(address, out var peer) && (comparedSettings || peer.Kind != Refusal.OtherSettings)
         && _peers.Remove(address);
+
+    /// <summary>
+    /// A member has been admitted, so a node of another cluster that has its name is not that member. The original of a
+    /// renamed copy is such a namesake.
+    /// </summary>
+    /// <returns>True: a rejection has ceased to count.</returns>
+    public bool Disown(NodeId member)
+    {
+        if (IsEmpty) return false;
+        var namesakes = _peers.Values.Where(peer => peer.Node == member && peer is { Kind: Refusal.OtherCluster, IsNamesake: false }).ToList();
+        namesakes.ForEach(peer => peer.IsNamesake = true);
+        return namesakes.Count > 0;
+    }
 
     public void Expire(long nowMs)
     {
@@ -49,12 +67,16 @@ internal sealed class Mismatches
     [
         .. ring.Intersect(
             from peer in _peers
-            where peer.Value.IsRejecter && (state.Members.GetValueOrDefault(peer.Value.Node)?.Address ?? peer.Key) == peer.Key
+            where peer.Value is { IsRejecter: true, IsNamesake: false }
+            where (state.Members.GetValueOrDefault(peer.Value.Node)?.Address ?? peer.Key) == peer.Key
             select peer.Value.Node),
     ];
 
     public bool IsRejectedByMost(ImmutableArray<NodeId> ring, ClusterState state) =>
         Rejecters(ring, state).Length >= QuorumGroup.MajorityOf(ring).Needed;
 
-    private sealed record Peer(NodeId Node, Refusal Kind, bool IsRejecter, long UntilMs);
+    private sealed record Peer(NodeId Node, Refusal Kind, bool IsRejecter, long UntilMs)
+    {
+        public bool IsNamesake { get; set; }
+    }
 }

@@ -301,7 +301,7 @@ public sealed partial class SchemaTests(OneNode node) : IClassFixture<OneNode>
         ];
     }
 
-    private sealed class Lines : ILoggerProvider, ILogger
+    internal sealed class Lines(string category = "Dynamo.Client.Schema") : ILoggerProvider, ILogger
     {
         private readonly BlockingCollection<string> _lines = [];
 
@@ -311,7 +311,7 @@ public sealed partial class SchemaTests(OneNode node) : IClassFixture<OneNode>
         public string Take() => _lines.TryTake(out var line, Given.Long) ? line : "no line";
 
         public ILogger CreateLogger(string categoryName) =>
-            categoryName == "Dynamo.Client.Schema"
+            categoryName == category
                 ? this : Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
 
         public IDisposable? BeginScope<TState>(TState state)

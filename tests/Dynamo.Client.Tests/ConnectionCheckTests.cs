@@ -1,0 +1,44 @@
+using Akka.Actor;
+using Akka.Remote;
+using Dynamo.Core.Buckets;
+using Dynamo.Protocol;
+using Dynamo.Remoting;
+using Dynamo.Tests.Support;
+
+namespace Dynamo.Client.Tests;
+
+public sealed class ConnectionCheckTests(Peers peers) : ClientTest(peers)
+{
+    [Theory]
+    [InlineData("dynamo", true)]
+    [InlineData("staging", false)]
+    public async Task After_a_new_connection_a_node_gets_requests_only_if_it_is_of_the_same_cluster(string name, bool isServed)
+    {
+        using var system = NewSystem();
+        await using var dynamo = await ConnectInAsync(system, options => options with { HedgeBudget = 0 });
+        var (swapped, gossiper, events) = (Walk[^1], CreateTestProbe(), CreateTestProbe());
+        Play(swapped, NodePaths.Gossiper, gossiper);
+        system.EventStream.Subscribe(events, typeof(DisassociatedEvent));
+        TransportCommands.Reconnect(system, NodePaths.AddressOf(system, State.Members[swapped].Address));
+        events.ExpectMsg<DisassociatedEvent>(Given.Long);
+        gossiper.SetAutoPilot(new Akka.TestKit.DelegateAutoPilot((sender, _) =>
+        {
+            sender.Tell(new ClusterDirectory(name, swapped, State, StateHash, [], BucketOptions.Default, new(1024, 1 << 20)));
+            return Akka.TestKit.AutoPilot.KeepRunning;
+        }));
+        foreach (var node in Walk) Play(node, NodePaths.Coordinator, Sys.ActorOf(Props.Create(() => new Coordinator(node == swapped))));
+
+        var put = await dynamo.TryPutAsync("cart", new byte[1], DynamoContext.None, new(Timeout: isServed ? null : TimeSpan.FromSeconds(2)));
+
+        Assert.Equal((isServed, false), (put.IsDone, put.Error?.MayHaveTakenEffect ?? false));
+    }
+
+    private sealed class Coordinator(bool serves) : UntypedActor
+    {
+        protected override void OnReceive(object message) => Sender.Tell(new ClientReplies(
+            [.. ((ClientBatch)message).Requests.Select(ReplyTo)], StateHash));
+
+        private ClientReply ReplyTo(ClientRequest request) =>
+            serves ? new PutReply(request.Id, default, 1, []) : new RequestFailed(request.Id, FailureKind.WrongNode, "is drained");
+    }
+}
