@@ -6,7 +6,7 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Client.Tests;
 
-public sealed class OverwriteTests(Peers peers) : ClientTest(peers)
+public sealed partial class OverwriteTests(Peers peers) : ClientTest(peers)
 {
     private static readonly byte[] Value = [1], Context = [7, 8];
     private static readonly RequestSettings Png = new() { ContentType = "image/png" };

@@ -36,6 +36,17 @@ public sealed class RudeCallerTests(RudeCallerTests.Nodes nodes) : IClassFixture
         Assert.Contains(rule, findings.Select(finding => finding.Rule.ToString()));
     }
 
+    [Fact]
+    [Trait("Level", "Gate")]
+    public async Task Many_callers_that_overwrite_one_key_fail_none_and_leave_one_value()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 64).Select(caller => Task.Run(async () =>
+        {
+            for (var i = 0; i < 20; i++) await nodes.Client.OverwriteAsync("hot", new[] { (byte)caller, (byte)i });
+        })));
+        Assert.Single((await nodes.Client.GetAsync("hot", new(R: 3))).Values);
+    }
+
     private async Task<HashSet<MethodInfo>> PlayAsync(IEnumerable<int> seeds)
     {
         HashSet<MethodInfo> called = [];

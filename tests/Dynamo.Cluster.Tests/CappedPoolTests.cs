@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using Dynamo.Client;
+using Dynamo.Tests.Support;
+
+namespace Dynamo.Cluster.Tests;
+
+/// <summary>Blocked callers hold every thread that the pool may have. The node has a process, and a pool, of its own.</summary>
+[Collection(nameof(Alone))]
+public sealed class CappedPoolTests
+{
+    private const int Callers = 64;
+    private static readonly int Threads = Math.Max(16, Environment.ProcessorCount);
+
+    [Fact]
+    [Trait("Level", "Gate")]
+    public async Task Waiting_for_a_turn_needs_no_free_pool_thread()
+    {
+        using var node = new HostProcess();
+        await node.StartAsync();
+        await using var dynamo = await node.ConnectAsync();
+        await dynamo.OverwriteAsync("hot", new byte[1]);
+
+        var errors = RunCapped(caller =>
+        {
+            // No blocked thread of its own completes this call.
+            if (caller % 4 == 0) _ = dynamo.OverwriteAsync("hot", new byte[1]);
+            if (caller % 8 == 1) BlockingCalls.Run(() => dynamo.RemoveAsync("hot"));
+            BlockingCalls.Run(() => dynamo.OverwriteAsync("hot", new byte[4 << 10]));
+        });
+
+        Assert.Empty(errors);
+        Assert.Single((await dynamo.GetAsync("hot")).Values);
+    }
+
+    private static ConcurrentBag<Exception> RunCapped(Action<int> call)
+    {
+        ThreadPool.GetMinThreads(out var min, out var minPorts);
+        ThreadPool.GetMaxThreads(out var max, out var maxPorts);
+        var (errors, ended) = (new ConcurrentBag<Exception>(), new CountdownEvent(Callers));
+        try
+        {
+            Assert.True(ThreadPool.SetMinThreads(Threads, minPorts) && ThreadPool.SetMaxThreads(Threads, maxPorts));
+            for (var i = 0; i < Callers; i++) ThreadPool.QueueUserWorkItem(Run, i, preferLocal: false);
+            Assert.True(ended.Wait(TimeSpan.FromSeconds(30)), $"{ended.CurrentCount} callers have not ended");
+            return errors;
+        }
+        finally
+        {
+            ThreadPool.SetMaxThreads(max, maxPorts);
+            ThreadPool.SetMinThreads(min, minPorts);
+        }
+
+        void Run(int caller)
+        {
+            if (Record.Exception(() => call(caller)) is { } error) errors.Add(error);
+            ended.Signal();
+        }
+    }
+}
