@@ -104,6 +104,11 @@ internal interface IBackend : IRowReader
     {
     }
 
+    /// <summary>Removes the bytes of overwritten and deleted rows that <see cref="Compact"/> has left in the files.</summary>
+    /// <param name="spareBytes">The free disk space beyond the reserve.</param>
+    /// <returns>Why such bytes may remain; null: none do.</returns>
+    string? Scrub(long spareBytes) => null;
+
     /// <summary>From now on, large records may be kept in files of their own, which 0.8.0 cannot maintain.</summary>
     void EnableBlobFiles()
     {

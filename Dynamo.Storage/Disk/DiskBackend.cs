@@ -148,6 +148,12 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         if (!_closing.IsCancellationRequested) use.Backend.Compact(spareBytes);
     }
 
+    public string? Scrub(long spareBytes)
+    {
+        using var use = Use();
+        return _closing.IsCancellationRequested ? "the store was closed" : use.Backend.Scrub(spareBytes);
+    }
+
     // Takes effect with the next write, which can report a failure of the disk.
     public void EnableBlobFiles() => _mayUseBlobs = options.Engine == "rocksdb";
 

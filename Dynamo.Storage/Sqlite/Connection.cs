@@ -13,6 +13,8 @@ internal sealed class Connection : IDisposable
 
     // SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE
     private const int NoCheckpointOnClose = 1006;
+    private const int BusyTimeoutMs = 5000;
+    private const int TruncateTimeoutMs = 100;
     private const int EIO = 5;
     private const int ENXIO = 6;
     private readonly string _file;
@@ -60,7 +62,7 @@ internal sealed class Connection : IDisposable
         try
         {
             connection.Check(code);
-            raw.sqlite3_busy_timeout(handle, 5000);
+            raw.sqlite3_busy_timeout(handle, BusyTimeoutMs);
             return connection;
         }
         catch
@@ -74,6 +76,32 @@ internal sealed class Connection : IDisposable
     public bool KeepsLog
     {
         set => Check(raw.sqlite3_db_config(Handle, NoCheckpointOnClose, value ? 1 : 0, out _));
+    }
+
+    public bool IsInTransaction => raw.sqlite3_get_autocommit(Handle) == 0;
+
+    /// <summary>Moves the write-ahead log into the database, and truncates it.</summary>
+    /// <returns>False: a reader still uses the log after a short wait.</returns>
+    public bool TryTruncateLog()
+    {
+        raw.sqlite3_busy_timeout(Handle, TruncateTimeoutMs);
+        try
+        {
+            var code = raw.sqlite3_wal_checkpoint_v2(Handle, "main", raw.SQLITE_CHECKPOINT_TRUNCATE, out _, out _);
+            if (code == raw.SQLITE_BUSY) return false;
+            Check(code);
+            return true;
+        }
+        finally
+        {
+            raw.sqlite3_busy_timeout(Handle, BusyTimeoutMs);
+        }
+    }
+
+    /// <summary>Finalizes a statement before the connection closes.</summary>
+    public void Release(Statement statement)
+    {
+        if (_statements.Remove(statement)) statement.Close();
     }
 
     public void Execute(string sql) => Check(raw.sqlite3_exec(Handle, sql));
@@ -108,7 +136,8 @@ internal sealed class Connection : IDisposable
     public void Dispose()
     {
         // A statement left open would keep the write-ahead log behind after the close.
-        foreach (var statement in _statements) statement.Dispose();
+        foreach (var statement in _statements) statement.Close();
+        _statements.Clear();
         raw.sqlite3_close_v2(Handle);
     }
 }
@@ -166,5 +195,7 @@ internal sealed class Statement(Connection connection, sqlite3_stmt handle) : ID
     /// <summary>Valid until the next step or reset.</summary>
     public ReadOnlySpan<byte> Blob(int column) => raw.sqlite3_column_blob(handle, column);
 
-    public void Dispose() => raw.sqlite3_finalize(handle);
+    public void Close() => raw.sqlite3_finalize(handle);
+
+    public void Dispose() => connection.Release(this);
 }

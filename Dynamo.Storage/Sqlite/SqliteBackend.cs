@@ -15,10 +15,11 @@ internal sealed class SqliteBackend : IBackend
     private readonly string _file;
     private readonly bool _isSalvage;
     private readonly Lock _writing = new();
+    private readonly ManualResetEventSlim _interrupted = new();
     private readonly Session _writer;
+    private readonly TableRewrite _rewrite;
     private readonly ConcurrentBag<Session> _readers = [];
     private volatile StoreException? _checkpointError;
-    private volatile bool _isInterrupted;
 
     public SqliteBackend(string folder, OpenMode mode)
     {
@@ -32,9 +33,10 @@ internal sealed class SqliteBackend : IBackend
         _writer = new Session(_file, _isSalvage, isReadOnly ? null : $"""
             PRAGMA page_size = 16384; PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL;
             PRAGMA fullfsync = ON; PRAGMA wal_autocheckpoint = 0; PRAGMA journal_size_limit = {CheckpointBytes};
-            PRAGMA cache_size = -16384;
-            CREATE TABLE IF NOT EXISTS store (t INTEGER, k BLOB, v BLOB NOT NULL, PRIMARY KEY (t, k)) WITHOUT ROWID;
+            PRAGMA cache_size = -16384; PRAGMA temp_store = MEMORY;
+            CREATE TABLE IF NOT EXISTS store {TableRewrite.Columns};
             """);
+        _rewrite = new TableRewrite(_writer.Connection, _writing, _interrupted);
     }
 
     public (long NeededBytes, long TemporaryBytes) WorkSpace => (3 * CheckpointBytes, 0);
@@ -67,8 +69,9 @@ internal sealed class SqliteBackend : IBackend
 
     public void Compact(long spareBytes)
     {
+        _rewrite.DropSpareTable();
         // In steps of 4 MiB, so that commits get their turns.
-        while (!_isInterrupted)
+        while (!_interrupted.IsSet)
         {
             lock (_writing)
             {
@@ -78,7 +81,26 @@ internal sealed class SqliteBackend : IBackend
         }
     }
 
-    public void Interrupt() => _isInterrupted = true;
+    public string? Scrub(long spareBytes)
+    {
+        var bytes = new FileInfo(_file).Length;
+        if (spareBytes < bytes) return $"a rewrite of {FileName} needs {(bytes >> 20) + 1} MiB of free space";
+        // Freed pages are zeroed, and those that are free already are cut off, so that the copy reuses no old bytes.
+        lock (_writing) _writer.Connection.Execute("PRAGMA secure_delete = ON");
+        try
+        {
+            Compact(spareBytes);
+            var isReplaced = _rewrite.TryReplaceTable();
+            Compact(spareBytes);
+            return isReplaced && _rewrite.TryEmptyLog() ? null : "a backup or another long read was running";
+        }
+        finally
+        {
+            lock (_writing) _writer.Connection.Execute("PRAGMA secure_delete = OFF");
+        }
+    }
+
+    public void Interrupt() => _interrupted.Set();
 
     public StoreException? CheckHealth() => _checkpointError;
 
@@ -86,6 +108,7 @@ internal sealed class SqliteBackend : IBackend
     {
         while (_readers.TryTake(out var reader)) reader.Dispose();
         _writer.Dispose();
+        _interrupted.Dispose();
     }
 
     private void CheckpointIfDue()

@@ -48,19 +48,22 @@ internal sealed class Compactor(IBackend backend, GroupCommit writer, Action<str
             var garbage = backend.CheckGarbage(state.ReplacedBytes - _found, SpareBytes);
             GarbageBytes = garbage.Bytes;
             if (!_running.IsCompleted) return;
-            if (state.FreedBytes - _attempted >= threshold) _ = CompactAsync();
+            if (state.FreedBytes - _attempted >= threshold) _ = CompactAsync(scrubs: false);
             else if (garbage.Step != GarbageStep.None)
                 _ = RunInTurnAsync(() => backend.CollectGarbage(garbage.Step, SpareBytes));
         }
     }
 
     /// <summary>Compacts after the running compaction, if there is one.</summary>
-    public Task CompactAsync() => RunInTurnAsync(() =>
+    /// <param name="scrubs">Also removes every byte of the deleted values, as an operator's command does.</param>
+    public Task CompactAsync(bool scrubs) => RunInTurnAsync(() =>
     {
         long freed;
         lock (_lock) freed = _attempted = writer.State.FreedBytes;
         backend.Compact(SpareBytes);
         writer.Queue.Add(new CommitJob([]) { Exclusive = transaction => transaction.State.CompactedBytes = freed });
+        if (scrubs && backend.Scrub(SpareBytes) is { } reason)
+            log($"the compaction may have left deleted values in the files: {reason}");
     });
 
     private Task RunInTurnAsync(Action compact)
