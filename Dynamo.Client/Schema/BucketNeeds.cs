@@ -51,4 +51,8 @@ public sealed class BucketNeeds
 /// <param name="Needs">Valid.</param>
 /// <param name="ValueType">Null: no typed bucket is registered.</param>
 /// <param name="StoredNames">Null: the bucket has none of our JSON codecs.</param>
-internal sealed record DeclaredBucket(string Name, BucketNeeds Needs, Type? ValueType, StoredNames? StoredNames);
+internal sealed record DeclaredBucket(string Name, BucketNeeds Needs, Type? ValueType, StoredNames? StoredNames)
+{
+    /// <summary>The typed bucket was given no resolver, not even one that refuses.</summary>
+    public bool LacksResolver { get; init; }
+}

@@ -27,7 +27,10 @@ public static class DynamoSchema
     /// <param name="name">The bucket's name.</param>
     /// <param name="codec">Turns values into bytes, and back; see <see cref="DynamoCodec"/>.</param>
     /// <param name="needs">The options that the program relies on; null: none.</param>
-    /// <param name="resolver">Makes one value of siblings; null: a read of differing siblings fails.</param>
+    /// <param name="resolver">
+    /// Makes one value of siblings. Null: a read of differing siblings fails, and the log warns once if the bucket keeps
+    /// siblings. <see cref="ConflictResolver.Refuse"/> fails such reads without the warning.
+    /// </param>
     /// <typeparam name="T">The type of the values.</typeparam>
     /// <exception cref="ArgumentException">
     /// The name or a need is invalid, the bucket is declared already, or its typed bucket would replace a service.
@@ -37,7 +40,7 @@ public static class DynamoSchema
         IConflictResolver<T>? resolver = null)
     {
         ArgumentNullException.ThrowIfNull(codec);
-        Declare(services, name, needs ?? new(), typeof(T), StoredNames.Of(codec));
+        Declare(services, name, needs ?? new(), typeof(T), StoredNames.Of(codec), lacksResolver: resolver is null);
         RefuseToReplace<T>(services, name);
         services.AddKeyedSingleton(name, (provider, _) =>
         {
@@ -57,7 +60,7 @@ public static class DynamoSchema
     public static IServiceCollection AddDynamoBucket(this IServiceCollection services, string name, BucketNeeds needs)
     {
         ArgumentNullException.ThrowIfNull(needs);
-        Declare(services, name, needs, valueType: null, storedNames: null);
+        Declare(services, name, needs, valueType: null, storedNames: null, lacksResolver: false);
         return services;
     }
 
@@ -84,7 +87,8 @@ public static class DynamoSchema
     }
 
     private static void Declare(
-        IServiceCollection services, string name, BucketNeeds needs, Type? valueType, StoredNames? storedNames)
+        IServiceCollection services, string name, BucketNeeds needs, Type? valueType, StoredNames? storedNames,
+        bool lacksResolver)
     {
         ArgumentNullException.ThrowIfNull(name);
         if (needs.WhyInvalid(name) is { } reason)
@@ -94,7 +98,7 @@ public static class DynamoSchema
         // A second typed bucket would replace the first, and with it the requirement of a linearizable bucket.
         if (declared.Exists(bucket => bucket.Name == name))
             throw new ArgumentException($"bucket {name} is declared twice", nameof(name));
-        services.AddSingleton(new DeclaredBucket(name, needs, valueType, storedNames));
+        services.AddSingleton(new DeclaredBucket(name, needs, valueType, storedNames) { LacksResolver = lacksResolver });
         foreach (var (index, declaration) in needs.Indexes.Where(_ => valueType is not null))
             services.AddSingleton(new ExpectedIndex(name, index, declaration, storedNames));
         if (declared.Count > 0) return;

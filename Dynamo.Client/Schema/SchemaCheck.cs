@@ -1,4 +1,7 @@
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
+using Dynamo.Protocol;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -22,7 +25,7 @@ internal sealed class SchemaCheck(IReadOnlyList<DeclaredBucket> buckets, Func<Dy
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var findings = Check();
+        var findings = Check().Findings;
         var worst = findings.Min(finding => finding.Status);
         return Task.FromResult(
             new HealthCheckResult(worst, string.Join('\n', findings.Select(finding => finding.Text))));
@@ -34,11 +37,32 @@ internal sealed class SchemaCheck(IReadOnlyList<DeclaredBucket> buckets, Func<Dy
         _ = Check();
         using var timer = new PeriodicTimer(Interval);
         Finding[] logged = [];
+        var warned = new HashSet<string>(StringComparer.Ordinal);
         while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
         {
-            var findings = Check();
+            var (findings, cluster) = Check();
             foreach (var (status, text) in findings.Except(logged)) log.Log(LevelOf(status), "{Finding}", text);
             logged = findings;
+            if (cluster is not null) WarnOfMissingResolvers(cluster, warned);
+        }
+    }
+
+    // A declared option that rules siblings out has a finding of its own while the bucket lacks it.
+    private static bool NeedsResolver(DeclaredBucket bucket, ClusterDirectory cluster) =>
+        bucket is { LacksResolver: true, Needs: { Linearizable: false, Conflicts: not ConflictMode.LastWriteWins } }
+        && !cluster.State.IsLinearizable(bucket.Name)
+        && cluster.State.OptionsOf(bucket.Name, cluster.Defaults).Conflicts == ConflictMode.Siblings;
+
+    // The program works until two writes meet, so the health check stays as it is.
+    private void WarnOfMissingResolvers(ClusterDirectory cluster, HashSet<string> warned)
+    {
+        foreach (var bucket in buckets.Where(bucket => NeedsResolver(bucket, cluster)))
+        {
+            if (!warned.Add(bucket.Name)) continue;
+            log.LogWarning(
+                "bucket {Bucket} keeps siblings and has no conflict resolver, so the gets of a key fail after "
+                + "concurrent writes; pass a resolver to AddDynamoBucket, or ConflictResolver.Refuse to accept that",
+                bucket.Name);
         }
     }
 
@@ -50,7 +74,7 @@ internal sealed class SchemaCheck(IReadOnlyList<DeclaredBucket> buckets, Func<Dy
     };
 
     // An exception would end the host, and the program's own function for the client's options may throw any.
-    private Finding[] Check()
+    private Comparison Check()
     {
         try
         {
@@ -62,7 +86,7 @@ internal sealed class SchemaCheck(IReadOnlyList<DeclaredBucket> buckets, Func<Dy
         }
     }
 
-    private Finding[] Compare(DynamoClient? client)
+    private Comparison Compare(DynamoClient? client)
     {
         if (client is null) return Unchecked("no DynamoClient is registered");
         if (client.KnownDirectory is not { } cluster) return Unchecked("no node has responded yet");
@@ -77,11 +101,15 @@ internal sealed class SchemaCheck(IReadOnlyList<DeclaredBucket> buckets, Func<Dy
                let status = need.AffectsWrites ? HealthStatus.Unhealthy : HealthStatus.Degraded
                select new Finding(status, $"{need.Difference}{hint}"),
         ];
-        return findings.Length > 0 ? findings : [new(HealthStatus.Healthy, AllMet)];
+        return new(findings.Length > 0 ? findings : [new(HealthStatus.Healthy, AllMet)], cluster);
     }
 
-    private static Finding[] Unchecked(string reason) =>
-        [new(HealthStatus.Degraded, $"the declared buckets are not checked: {reason}")];
+    private static Comparison Unchecked(string reason) =>
+        new([new(HealthStatus.Degraded, $"the declared buckets are not checked: {reason}")], Cluster: null);
+
+    /// <param name="Findings">At least one.</param>
+    /// <param name="Cluster">Null: the buckets were not compared.</param>
+    private readonly record struct Comparison(Finding[] Findings, ClusterDirectory? Cluster);
 
     private readonly record struct Finding(HealthStatus Status, string Text);
 }

@@ -32,6 +32,7 @@ internal sealed class PriceInvalidation(IDynamoClient dynamo, IMemoryCache local
 
     private async Task FollowAsync(CancellationToken stop)
     {
+        // Only the keys of the changes are read, so the bucket needs no resolver.
         var entries = dynamo.Bucket("cache", DynamoCodec.Bytes);
         await foreach (var page in entries.WatchAsync(_cursor, prefix: "price:", cancellation: stop))
         {

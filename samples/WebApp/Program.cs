@@ -17,7 +17,8 @@ builder.Services.AddDataProtection().SetApplicationName("shop").PersistKeysToDyn
 builder.Services.AddAuthentication().AddCookie();
 builder.Services.AddHostedService<PriceInvalidation>();
 builder.Services.AddDynamoBucket("cache", new BucketNeeds { Feed = TimeSpan.FromHours(1) });
-builder.Services.AddDynamoBucket("orders", DynamoCodec.Document<Order>());
+// Each order is written once under an id of its own, so it has no siblings to resolve.
+builder.Services.AddDynamoBucket("orders", DynamoCodec.Document<Order>(), resolver: ConflictResolver.Refuse<Order>());
 builder.Services.AddDynamoBucket(
     "customers", DynamoCodec.Document<Customer>(),
     new() { Indexes = { ["email"] = new("email") { IgnoresCase = true } } },

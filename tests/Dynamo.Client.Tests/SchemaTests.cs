@@ -175,6 +175,34 @@ public sealed partial class SchemaTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task Only_a_typed_bucket_with_siblings_and_no_resolver_gets_a_warning_and_only_one()
+    {
+        await node.Admin.SetLinearizableAsync(node.Address, "single", isLinearizable: true, Timeout);
+        await node.Admin.ChangeBucketAsync(
+            node.Address, "latest", options => options with { Conflicts = ConflictMode.LastWriteWins }, Timeout);
+        var log = new Lines();
+        await using var services = await ConnectAsync(node.Cluster, all => all.AddLogging(to => to.AddProvider(log))
+            .AddDynamoBucket("single", DynamoCodec.Text)
+            .AddDynamoBucket("latest", DynamoCodec.Text)
+            .AddDynamoBucket("refusing", DynamoCodec.Text, resolver: ConflictResolver.Refuse<string>())
+            .AddDynamoBucket("resolving", DynamoCodec.Text, resolver: ConflictResolver.Of<string>(string.Concat))
+            .AddDynamoBucket("untyped", new BucketNeeds { Conflicts = ConflictMode.Siblings })
+            .AddDynamoBucket("forgotten", DynamoCodec.Text));
+        var check = services.GetServices<IHostedService>().OfType<SchemaCheck>().Single();
+
+        await check.StartAsync(default);
+
+        Assert.StartsWith("Information: the cluster meets", log.Take());
+        Assert.StartsWith("Warning: bucket forgotten keeps siblings and has no conflict resolver", log.Take());
+        Assert.Equal(HealthStatus.Healthy, (await HealthAsync(services)).Status);
+        await node.Admin.SetLinearizableAsync(node.Address, "untyped", isLinearizable: true, Timeout);
+        Assert.StartsWith("Warning: bucket untyped", log.Take());
+        await node.Admin.SetLinearizableAsync(node.Address, "untyped", isLinearizable: false, Timeout);
+        Assert.StartsWith("Information: the cluster meets", log.Take());
+        await check.StopAsync(default);
+    }
+
+    [Fact]
     public async Task Without_a_client_the_check_says_so_and_does_not_throw()
     {
         await using var services = new ServiceCollection().AddLogging()
