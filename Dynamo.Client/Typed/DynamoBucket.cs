@@ -6,7 +6,7 @@ namespace Dynamo.Client.Typed;
 
 /// <summary>A bucket of values of one type, with keys of text; made by <see cref="TypedBuckets"/>.</summary>
 /// <typeparam name="T">The type of the values.</typeparam>
-public sealed class DynamoBucket<T>
+public sealed partial class DynamoBucket<T>
 {
     private readonly IDynamoClient _client;
     private readonly IDynamoCodec<T> _codec;
@@ -200,7 +200,8 @@ public sealed class DynamoBucket<T>
     {
         ArgumentNullException.ThrowIfNull(condition);
         ArgumentNullException.ThrowIfNull(mutate);
-        return await UpdateInTurnAsync(key, condition, mutate, settings, keepsTtl, maxTries, cancellation)
+        return await UpdateInTurnAsync(
+            key, current => condition(current.Value), mutate, settings, keepsTtl, maxTries, cancellation)
             .ConfigureAwait(false);
     }
 
@@ -306,8 +307,8 @@ public sealed class DynamoBucket<T>
 
     // In a linearizable bucket, only one update of a key can succeed at a time, and each other one would cost a round.
     private Task<UpdateOutcome<T>> UpdateInTurnAsync(
-        string key, Func<T?, bool> condition, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl, int maxTries,
-        CancellationToken cancellation)
+        string key, Func<Versioned<T>, bool> condition, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl,
+        int maxTries, CancellationToken cancellation)
     {
         return _client is DynamoClient client && client.IsLinearizable(Name)
             ? client.InTurnAsync(Key(key), RunAsync, settings, cancellation)
@@ -318,8 +319,8 @@ public sealed class DynamoBucket<T>
     }
 
     private async Task<UpdateOutcome<T>> ReadAndPutAsync(
-        string key, Func<T?, bool> condition, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl, int maxTries,
-        CancellationToken cancellation)
+        string key, Func<Versioned<T>, bool> condition, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl,
+        int maxTries, CancellationToken cancellation)
     {
         var clock = ClientClock.Of(_client);
         for (var tries = 1; ; tries++)
@@ -328,7 +329,7 @@ public sealed class DynamoBucket<T>
             var read = RequestSettings.Fresh(WithDemand(settings));
             var got = await _client.GetAsync(Key(key), read, cancellation).ConfigureAwait(false);
             var current = Resolved(key, got);
-            if (!condition(current.Value)) return new UpdateOutcome<T>(isWritten: false, current);
+            if (!condition(current)) return new UpdateOutcome<T>(isWritten: false, current);
             var next = mutate(current.Value);
             var write = WithType(KeptMetadata.WithContent(settings ?? RequestSettings.Default, got.Metadata))!;
             if (keepsTtl && got.IsFound)

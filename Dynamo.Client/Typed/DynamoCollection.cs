@@ -50,6 +50,15 @@ public sealed class DynamoCollection<T>
         return new([.. page.Items.Select(item => Resolved(item, query))], page.Next) { MayBeStale = page.MayBeStale };
     }
 
+    /// <inheritdoc cref="ItemDeletes.DeleteItemsAsync" path="/*[not(self::param)]"/>
+    /// <param name="select">Adds a prefix, bounds or a limit to the query of all items; null: all are deleted.</param>
+    /// <param name="settings">Overrides of the bucket's options for each request. No read may be stale.</param>
+    /// <param name="cancellation">Stops the call. Deletes in flight may still take effect.</param>
+    public Task<long> DeleteItemsAsync(
+        Func<DynamoQuery, DynamoQuery>? select = null, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        _client.DeleteItemsAsync(QueryOf(select), _bucket.WithDemand(settings), cancellation);
+
     /// <summary>Follows the changes of the items, in the order of the feed and not of their sort keys.</summary>
     /// <remarks>The client also receives, and drops, the changes of longer keys that start with <see cref="Key"/>.</remarks>
     /// <inheritdoc cref="DynamoBucket{T}.WatchAsync" path="/*[self::exception or self::param[@name!='prefix']]"/>
@@ -163,6 +172,12 @@ public sealed class DynamoCollection<T>
         DynamoSortKey sort, Func<T?, bool> condition, Func<T?, T> mutate, RequestSettings? settings = null,
         bool keepsTtl = false, int maxTries = 20, CancellationToken cancellation = default) =>
         _bucket.At(sort).UpdateIfAsync(Key, condition, mutate, settings, keepsTtl, maxTries, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.UpdateOnceAsync"/>
+    public Task<OperationOutcome<T>> UpdateOnceAsync(
+        DynamoSortKey sort, string operationId, OperationLogMember<T> log, Func<T?, bool> condition, Func<T?, T> change,
+        TimeSpan? retryFor = null, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        _bucket.At(sort).UpdateOnceAsync(Key, operationId, log, condition, change, retryFor, settings, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.GetBatchAsync"/>
     public Task<IReadOnlyList<Versioned<T>>> GetBatchAsync(

@@ -173,6 +173,7 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
             parameter.Name == "token" ? "" : "nulls",
             new DynamoKey("k"), (DynamoSortKey)"s", new DynamoQuery("k"), Oslo,
             (Func<string?, string>)(_ => "v"), (Func<string?, bool>)(_ => true),
+            new OperationLogMember<string>(_ => null, (text, _) => text, remembers: 1),
         ];
         return Array.Find(samples, parameter.ParameterType.IsInstanceOfType);
     }

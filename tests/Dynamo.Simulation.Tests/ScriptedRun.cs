@@ -94,6 +94,6 @@ internal sealed class ScriptedRun : IDisposable
 
     public void Dispose() => Cluster.Dispose();
 
-    private void MakeLinearizable(string bucket) =>
+    public void MakeLinearizable(string bucket) =>
         Cluster.Finish(Admin.SetLinearizableAsync(Nodes[0].Address, bucket, isLinearizable: true, Timeout));
 }

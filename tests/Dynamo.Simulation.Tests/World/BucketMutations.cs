@@ -1,3 +1,4 @@
+using System.Text;
 using Akka.Actor;
 using Dynamo.Core.Linearizable;
 using Dynamo.Core.Membership;
@@ -39,7 +40,16 @@ internal static class BucketMutations
                 return new ClientBatch(
                     [.. batch.Requests.Select(request => request with { RequiresLinearizable = false })]);
             case (WireMutation.ProtectionIgnored, AuditNote note): return note with { Buckets = [] };
+            case (WireMutation.OperationIdsUnseen, ClientReplies replies):
+                return replies with { Replies = [.. replies.Replies.Select(WithOtherOperationIds)] };
             default: return message;
         }
+    }
+
+    private static ClientReply WithOtherOperationIds(ClientReply reply)
+    {
+        if (reply is not GetReply { Values: [var value] } got) return reply;
+        var changed = Encoding.UTF8.GetString(value.Span).Replace("\"debit-", "\"other-", StringComparison.Ordinal);
+        return got with { Values = [Encoding.UTF8.GetBytes(changed)] };
     }
 }

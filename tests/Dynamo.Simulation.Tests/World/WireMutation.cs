@@ -393,4 +393,7 @@ public enum WireMutation
 
     /// <summary>A node does not see that a request requires a linearizable bucket.</summary>
     RequirementsDropped,
+
+    /// <summary>A client does not recognise the ids in the operation logs that it reads.</summary>
+    OperationIdsUnseen,
 }

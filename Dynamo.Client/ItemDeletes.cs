@@ -1,0 +1,92 @@
+namespace Dynamo.Client;
+
+/// <summary>Deletes the items of a collection.</summary>
+public static class ItemDeletes
+{
+    private const int MaxInFlight = 16;
+
+    /// <summary>Deletes the items that a query finds, one by one, each with all its siblings.</summary>
+    /// <remarks>
+    /// The call is not atomic. It misses items that are written meanwhile or that only fallbacks hold, and it is safe to
+    /// repeat. The plain key with the collection's name stays.
+    /// </remarks>
+    /// <param name="client">The client.</param>
+    /// <param name="query">The collection, and the items to delete. Without a prefix or bounds it selects all.</param>
+    /// <param name="settings">Overrides of the bucket's options for each request. No read may be stale.</param>
+    /// <param name="cancellation">Stops the call. Deletes in flight may still take effect.</param>
+    /// <returns>The number of items deleted.</returns>
+    /// <exception cref="DynamoBadRequestException">The prefix or a bound is empty, or the query is invalid.</exception>
+    /// <exception cref="DynamoException">
+    /// With <see cref="DynamoException.MayHaveTakenEffect"/> if any item may be gone. Its message has the count so far.
+    /// </exception>
+    public static async Task<long> DeleteItemsAsync(
+        this IDynamoClient client, DynamoQuery query, RequestSettings? settings = null,
+        CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        ArgumentNullException.ThrowIfNull(query);
+        RefuseEmpty("prefix", query.Prefix);
+        RefuseEmpty("from", query.From);
+        RefuseEmpty("above", query.Above);
+        RefuseEmpty("to", query.To);
+        RefuseEmpty("below", query.Below);
+        var items = client.QueryAsync(query, RequestSettings.Fresh(settings), cancellation);
+        return await DeleteAsync(client, items, settings, cancellation).ConfigureAwait(false);
+    }
+
+    /// <returns>The number of items deleted.</returns>
+    internal static async Task<long> DeleteAsync(
+        IDynamoClient client, IAsyncEnumerable<DynamoItem> items, RequestSettings? settings,
+        CancellationToken cancellation)
+    {
+        var deleted = 0L;
+        var isInDoubt = false;
+        try
+        {
+            await Concurrently.ForEachAsync(items, MaxInFlight, CountAsync, cancellation).ConfigureAwait(false);
+            return deleted;
+        }
+        catch (DynamoException e) when (deleted > 0 || isInDoubt)
+        {
+            throw UnfinishedCall.Failure($"items may remain after {deleted} were deleted, so repeat the deletion", e);
+        }
+
+        async Task CountAsync(DynamoItem item)
+        {
+            try
+            {
+                if (await DeleteAsync(client, item, settings, cancellation).ConfigureAwait(false))
+                    Interlocked.Increment(ref deleted);
+            }
+            catch (DynamoException e) when (e.MayHaveTakenEffect)
+            {
+                isInDoubt = true;
+                throw;
+            }
+        }
+    }
+
+    /// <returns>False: another caller has deleted the item.</returns>
+    private static async Task<bool> DeleteAsync(
+        IDynamoClient client, DynamoItem item, RequestSettings? settings, CancellationToken cancellation)
+    {
+        try
+        {
+            await client.DeleteAsync(item.Key, item.Result.Context, settings, cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (DynamoConditionException)
+        {
+            // A query of a linearizable bucket may lag behind the item's value.
+            return await client.RemoveAsync(item.Key, settings, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    // An empty variable in the caller's program must not select the whole collection.
+    private static void RefuseEmpty(string field, DynamoSortKey? bound)
+    {
+        if (bound is not { Bytes.IsEmpty: true }) return;
+        throw DynamoBadRequestException.Of(
+            new($"'{field}' is empty: give it at least 1 byte, or leave it out", field, "at least 1 byte"));
+    }
+}

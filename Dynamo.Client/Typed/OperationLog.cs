@@ -1,0 +1,39 @@
+using System.Text.Json.Serialization;
+
+namespace Dynamo.Client.Typed;
+
+/// <summary>
+/// The member of a document in which <see cref="DynamoBucket{T}.UpdateOnceAsync"/> remembers its latest operations.
+/// </summary>
+/// <remarks>Its JSON is <c>{"id":"5c1f0e9a7b3d2c48","count":17,"latest":["order-16","order-17"]}</c>.</remarks>
+public sealed class OperationLog
+{
+    /// <summary>Creates a log, for a codec that reads one.</summary>
+    /// <exception cref="ArgumentException">The id is empty, or the count is less than the number of ids.</exception>
+    public OperationLog(string id, long count, IReadOnlyList<string> latest)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(id);
+        ArgumentNullException.ThrowIfNull(latest);
+        ArgumentOutOfRangeException.ThrowIfLessThan(count, latest.Count);
+        Id = id;
+        Count = count;
+        Latest = latest;
+    }
+
+    /// <summary>Drawn at random by the first operation, so that a key that was created again has another.</summary>
+    [JsonPropertyName("id")]
+    public string Id { get; }
+
+    /// <summary>The number of all operations so far, including the forgotten ones.</summary>
+    [JsonPropertyName("count")]
+    public long Count { get; }
+
+    /// <summary>The ids of the latest operations, oldest first.</summary>
+    [JsonPropertyName("latest")]
+    public IReadOnlyList<string> Latest { get; }
+
+    internal bool Has(string operationId) => Latest.Contains(operationId, StringComparer.Ordinal);
+
+    internal OperationLog With(string operationId, int remembers) =>
+        new(Id, Count + 1, [.. Latest.TakeLast(remembers - 1), operationId]);
+}

@@ -1,0 +1,97 @@
+using System.Collections.Concurrent;
+using Dynamo.Client;
+using Dynamo.Client.Typed;
+
+namespace Dynamo.Tests.Checker;
+
+/// <summary>Callers that book debits with ledger lines on a few wallets, as docs/learn/data-modelling.md does.</summary>
+/// <param name="clients">The callers share them.</param>
+/// <param name="pause">Waits in the run's own time, virtual or real.</param>
+public sealed class WalletUsers(IReadOnlyList<IDynamoClient> clients, Func<TimeSpan, Task> pause)
+{
+    /// <summary>Make it linearizable first.</summary>
+    public const string Bucket = "wallets";
+
+    private const int Callers = 24;
+    private const int Wallets = 3;
+    private const long Credit = 1_000_000;
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan LongestOutage = TimeSpan.FromMinutes(2);
+
+    private static readonly OperationLogMember<Wallet> Log =
+        new(wallet => wallet.Log, (wallet, log) => wallet with { Log = log }, remembers: 1000);
+
+    private readonly ConcurrentDictionary<(string User, string Id), long> _booked = [];
+    private readonly ConcurrentQueue<Violation> _found = [];
+    private int _recognised;
+    private volatile bool _isOver;
+
+    public int Booked => _booked.Count;
+
+    /// <summary>The debits whose first call has found that a put without a response had applied them.</summary>
+    public int Recognised => _recognised;
+
+    public async Task FundAsync()
+    {
+        for (var i = 0; i < Wallets; i++) await BookAsync(clients[0], $"u{i}", "credit", Credit);
+    }
+
+    /// <summary>Ends after <see cref="Stop"/>, once each caller knows the outcome of its last debit.</summary>
+    public Task RunAsync() => Task.WhenAll([.. Enumerable.Range(0, Callers).Select(CallAsync)]);
+
+    public void Stop() => _isOver = true;
+
+    /// <summary>Call once the faults are over, and the hints delivered.</summary>
+    public async Task<IReadOnlyList<Violation>> CheckAsync()
+    {
+        foreach (var booked in _booked.GroupBy(entry => entry.Key.User))
+        {
+            var wallet = (await WalletsOf(clients[0]).GetAsync(booked.Key)).Value!;
+            var lines = await LedgerOf(clients[0], booked.Key).QueryAsync(settings: new(R: 3)).ToListAsync();
+            var told = (Cents: booked.Sum(entry => entry.Value), Operations: booked.LongCount());
+            var held = (wallet.Cents, Operations: wallet.Log!.Count);
+            var listed = (Cents: lines.Sum(line => line.Value), Operations: (long)lines.Count);
+            if (held != told || listed != told)
+                Report($"{booked.Key}: cents and operations are {told} by its callers, {held} in it, {listed} in its ledger");
+        }
+        return [.. _found];
+    }
+
+    private static DynamoBucket<Wallet> WalletsOf(IDynamoClient client) =>
+        client.Bucket(Bucket, DynamoCodec.Document<Wallet>());
+
+    private static DynamoCollection<long> LedgerOf(IDynamoClient client, string user) =>
+        client.Bucket("ledger", DynamoCodec.Document<long>()).Collection(user);
+
+    private async Task CallAsync(int caller)
+    {
+        var client = clients[caller % clients.Count];
+        await pause(Pause * caller / Callers);
+        for (var number = 1; !_isOver; number++)
+        {
+            var cents = number % 7 == 0 ? 2 * Credit : 1 + caller;
+            await BookAsync(client, $"u{(caller + number) % Wallets}", $"debit-{caller}-{number}", -cents);
+            await pause(Pause);
+        }
+    }
+
+    // Only the ledger's write may fail. The booking is then repeated as a whole.
+    private async Task BookAsync(IDynamoClient client, string user, string id, long cents)
+    {
+        for (var isFirst = true; isFirst || !_booked.ContainsKey((user, id)); isFirst = false)
+        {
+            var update = await DynamoResult.OfAsync(WalletsOf(client).UpdateOnceAsync(
+                user, id, Log, wallet => (wallet?.Cents ?? 0) + cents >= 0,
+                wallet => new Wallet((wallet?.Cents ?? 0) + cents), LongestOutage));
+            if (!update.IsDone) Report($"{id} of {user} has failed: {update.Error.Message}");
+            if (update.Value is not { Status: not OperationStatus.Refused and var status }) return;
+            if (isFirst && status == OperationStatus.AlreadyApplied) Interlocked.Increment(ref _recognised);
+            if ((await LedgerOf(client, user).TryOverwriteAsync(id, cents)).IsDone) _booked[(user, id)] = cents;
+            else await pause(Pause);
+        }
+    }
+
+    private void Report(string text) => _found.Enqueue(new(Rule.UpdatesApplyOnce, text));
+
+    private sealed record Wallet(long Cents, OperationLog? Log = null);
+}
