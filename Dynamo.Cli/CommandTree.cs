@@ -15,7 +15,8 @@ internal static class CommandTree
         {
             UpCommand.Create(), DownCommand.Create(),
             PutCommand.Create(), GetCommand.Create(), DeleteCommand.Create(), ResolveCommand.Create(),
-            QueryCommand.Create(), FindCommand.Create(), ListCommand.Create(), WatchCommand.Create(),
+            QueryCommand.Create(), DeleteItemsCommand.Create(),
+            FindCommand.Create(), ListCommand.Create(), WatchCommand.Create(),
             ImportCommand.Create(), ExportCommand.Create(),
             CounterCommand.Create(), SetCommand.Create(), RegisterCommand.Create(), FlagCommand.Create(),
             MapCommand.Create(),

@@ -12,7 +12,8 @@ internal static class DeleteCommand
     {
         var key = new KeyOptions(isWrite: true);
         var write = new WriteOptions(isDelete: true);
-        var command = write.AddTo(key.AddTo(new Command("delete", "Deletes a key. A concurrent write survives.")));
+        var command = write.AddTo(key.AddTo(new Command(
+            "delete", "Deletes a key, but not its items: see delete-items. A concurrent write survives.")));
         command.SetAction(async (parsed, cancellation) =>
         {
             var dynamo = await Connections.ClientAsync(write.Over(parsed, await key.ClientAsync(parsed, cancellation)), cancellation);
@@ -27,7 +28,7 @@ internal static class DeleteCommand
                     if (!write.ReadsContext(parsed) && (await dynamo.GetAsync(target, settings, cancellation)).IsFound)
                         throw new UsageException(
                             "nothing was deleted, as a delete needs a context: omit --blind or the empty --context");
-                    key.PrintNotFound(parsed);
+                    await key.PrintNotFoundAsync(parsed, dynamo, cancellation);
                     return ExitCodes.NotFound;
                 }
                 var deleting = write.IsIfUnchanged(parsed)

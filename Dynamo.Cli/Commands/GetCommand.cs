@@ -21,7 +21,7 @@ internal static class GetCommand
             var got = await dynamo.GetAsync(key.Key(parsed), key.Settings(parsed), cancellation);
             StaleOption.Warn(got.MayBeStale);
             if (parsed.GetValue(key.Json)) DataText.PrintJson(key.KeyText(parsed), got);
-            else if (!got.IsFound) key.PrintNotFound(parsed);
+            else if (!got.IsFound) await key.PrintNotFoundAsync(parsed, dynamo, cancellation);
             else if (parsed.GetValue(raw)) PrintRaw(got);
             else if (Connections.AreKept && ShellLines.IsTerminal && got.Values.Count > 1 && got.Data.Count == 0) await ChooseAsync(dynamo, key, parsed, got, cancellation);
             else PrintText(got);

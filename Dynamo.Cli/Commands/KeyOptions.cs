@@ -47,12 +47,25 @@ internal sealed class KeyOptions(
     public DynamoKey Key(ParseResult parsed) =>
         KeySyntax.Parse(KeyText(parsed).Key, parsed.GetValue(_hex), Bucket(parsed), _sort?.Of(parsed));
 
-    public void PrintNotFound(ParseResult parsed)
+    public async Task PrintNotFoundAsync(ParseResult parsed, DynamoClient dynamo, CancellationToken cancellation)
     {
         var text = KeyText(parsed);
         var hint = !parsed.GetValue(_hex) && KeySyntax.LooksBinary(text.Key) ? " (for a binary key, add --hex)"
             : _sort?.MayNeedHex(parsed) is true ? " (for a binary sort key, add --sort-type hex)" : "";
-        Console.Error.WriteLine($"dynamo: not found: {TerminalText.Line($"{text} in bucket {Bucket(parsed)}")}{hint}");
+        if (Key(parsed).Sort is null && await TryReadFirstItemAsync(parsed, dynamo, cancellation) is not null)
+            hint = " (the key has items: 'dynamo query' prints them, and 'dynamo delete-items' deletes them)";
+        await Console.Error.WriteLineAsync(
+            $"dynamo: not found: {TerminalText.Line($"{text} in bucket {Bucket(parsed)}")}{hint}");
+    }
+
+    /// <summary>Reads one page for a hint to the user.</summary>
+    /// <returns>Null: the page is empty, or the query has failed.</returns>
+    public async Task<DynamoItem?> TryReadFirstItemAsync(
+        ParseResult parsed, DynamoClient dynamo, CancellationToken cancellation)
+    {
+        var page = await DynamoResult.OfAsync(
+            dynamo.QueryPageAsync(new(Key(parsed)) { Limit = 1 }, "", Settings(parsed), cancellation));
+        return page.Value?.Items is [var item] ? item : null;
     }
 
     public KeyName KeyText(ParseResult parsed) => new(parsed.GetValue(_key)!, _sort?.Text(parsed));

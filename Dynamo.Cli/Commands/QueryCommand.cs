@@ -13,11 +13,7 @@ namespace Dynamo.Cli.Commands;
 internal sealed class QueryCommand
 {
     private readonly KeyOptions _key = new(isPlainRead: true, isCollection: true);
-    private readonly SortKeyOption _prefix = new("--prefix", "Only sort keys that begin with this text or hex.");
-    private readonly SortKeyOption _from = new("--from", "The lowest sort key, included.");
-    private readonly SortKeyOption _above = new("--above", "Only higher sort keys; in place of --from.");
-    private readonly SortKeyOption _to = new("--to", "The highest sort key, included.");
-    private readonly SortKeyOption _below = new("--below", "Only lower sort keys; in place of --to.");
+    private readonly RangeOptions _range;
 
     private readonly SortTypeOption _type = new(
         "How bounds are written and sort keys printed: text (default), hex, number or time. Others print as 0x and hex. "
@@ -31,16 +27,16 @@ internal sealed class QueryCommand
 
     private readonly Option<string?> _after = new("--after") { Description = "Resume from this page token." };
 
+    private QueryCommand() => _range = new(_type);
+
     public static Command Create() => new QueryCommand().Build();
 
     private Command Build()
     {
         const string description = "Prints a key's items in order, a line per sibling: the sort key, a tab and the value "
             + "with control characters escaped. --json prints exact values and contexts. See docs/use/queries.md.";
-        var command = new Command("query", description)
-        {
-            _prefix, _from, _above, _to, _below, _type, _descending, _limit, _after,
-        };
+        var command = _range.AddTo(new Command("query", description));
+        foreach (var option in (Option[])[_descending, _limit, _after]) command.Options.Add(option);
         _key.AddTo(command).SetAction(RunAsync);
         return command;
     }
@@ -54,48 +50,24 @@ internal sealed class QueryCommand
             query.Limit, parsed.GetValue(_after),
             (size, token) => dynamo.QueryPageAsync(query with { Limit = size }, token, _key.Settings(parsed), cancellation),
             item => isJson ? [JsonOf(key, item, types)] : LinesOf(item, types), cancellation);
-        if (isPrinted) await WarnOfOtherTypeAsync(parsed, dynamo, query, cancellation);
+        if (isPrinted) await WarnOfOtherTypeAsync(parsed, dynamo, cancellation);
         return ExitCodes.Done;
     }
 
     private DynamoQuery QueryOf(ParseResult parsed)
     {
-        var types = _type.Of(parsed);
         if (parsed.GetValue(_limit) is < 1 and var limit)
             throw new UsageException($"--limit must be at least 1 (got {limit})");
-        if (types.ElementAtOrDefault(_prefix.PartsOf(parsed).Length - 1) == SortType.Number)
-            throw new UsageException("--prefix does not apply to numbers: use --from and --below");
-        var query = new DynamoQuery(_key.Key(parsed))
+        return _range.QueryOf(parsed, _key.Key(parsed)) with
         {
-            // A time is stored as text in UTC, so 2030-01 selects a month.
-            Prefix = _prefix.Of(parsed, [.. types.Select((type, i) => type == SortType.Time && IsLast(i) ? SortType.Text : type)]),
-            From = _from.Of(parsed, types),
-            Above = PastTuples(_above),
-            To = PastTuples(_to),
-            Below = _below.Of(parsed, types),
             Descending = parsed.GetValue(_descending),
             Limit = parsed.GetValue(_limit),
         };
-        // Contradictory bounds are reported without a cluster.
-        _ = query.ToRange();
-        return query;
-
-        bool IsLast(int part) => part == _prefix.PartsOf(parsed).Length - 1;
-
-        // The first parts of a tuple stand for all tuples that begin with them. No key ends with the escape '!'.
-        DynamoSortKey? PastTuples(SortKeyOption bound) =>
-            bound.Of(parsed, types) is var key && key is { } start && bound.PartsOf(parsed).Length < types.Length
-                ? new DynamoSortKey((byte[])[.. start.Bytes.Span, (byte)'!']) : key;
     }
 
-    private async Task WarnOfOtherTypeAsync(
-        ParseResult parsed, DynamoClient dynamo, DynamoQuery query, CancellationToken cancellation)
+    private async Task WarnOfOtherTypeAsync(ParseResult parsed, DynamoClient dynamo, CancellationToken cancellation)
     {
-        string[] bounds = [.. new[] { _from, _above, _to, _below }.SelectMany(bound => bound.PartsOf(parsed).Take(1))];
-        if (!SortMismatch.IsPossible(bounds, _type.Of(parsed))) return;
-        var first = await DynamoResult.OfAsync(
-            dynamo.QueryPageAsync(new(query.Collection) { Limit = 1 }, "", _key.Settings(parsed), cancellation));
-        if (first.Value?.Items is [var item] && SortMismatch.AdviceFor(bounds, _type.Of(parsed), item.Sort) is { } advice)
+        if (await _range.FindMismatchAsync(parsed, () => _key.TryReadFirstItemAsync(parsed, dynamo, cancellation)) is { } advice)
             await Console.Error.WriteLineAsync($"dynamo: {TerminalText.Line(advice)}");
     }
 

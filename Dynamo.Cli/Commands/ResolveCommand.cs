@@ -23,7 +23,7 @@ internal static class ResolveCommand
             var got = await dynamo.GetAsync(key.Key(parsed), key.Settings(parsed), cancellation);
             if (!got.IsFound)
             {
-                key.PrintNotFound(parsed);
+                await key.PrintNotFoundAsync(parsed, dynamo, cancellation);
                 return ExitCodes.NotFound;
             }
             if (got.Data.Count > 0) throw new FailedException($"the key {key.KeyText(parsed)} holds a data type, which cannot be chosen: 'dynamo put' replaces all that it holds");

@@ -15,7 +15,9 @@ internal sealed class WriteOptions(bool isDelete = false)
 
     private readonly Option<bool> _ifUnchanged = CommandLine.Flag(
         "--if-unchanged",
-        "Write only if the key is unchanged since the context was read. Exact with --require-linearizable.");
+        "Write only if the key is unchanged since --context was read. Exact with --require-linearizable. "
+        + "Without --context, the command reads the key first, and so replaces any value that it finds, "
+        + "such as another holder's lease.");
 
     private readonly Option<bool> _resend = CommandLine.Flag(
         "--resend",

@@ -14,7 +14,7 @@ internal static class RouteRights
         {
             "getKey" or "batchGet" or "listKeys" or "queryCollection" or "watchBucket" or "findByIndex" or "listIndexes"
                 or "getCounter" or "getSet" or "getRegister" or "getFlag" or "getMap" => Needs(AccessRight.Read),
-            "putKey" or "deleteKey" or "batchPut"
+            "putKey" or "deleteKey" or "deleteItems" or "batchPut"
                 or "updateCounter" or "updateSet" or "updateRegister" or "updateFlag" or "updateMap" =>
                     Needs(AccessRight.Write),
             // Its response has only the caller's buckets.

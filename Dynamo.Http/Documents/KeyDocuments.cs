@@ -92,6 +92,10 @@ internal sealed record KeysDocument(
 /// <param name="Items">They are streamed, so they must stay the last member.</param>
 internal sealed record QueryDocument(string? Next, bool? MayBeStale, IReadOnlyList<KeyDocument> Items);
 
+/// <param name="Deleted">The number of items that this request has deleted.</param>
+/// <param name="Next">The token of the next page. Absent: this was the last one.</param>
+internal sealed record DeletedItemsDocument(long Deleted, string? Next);
+
 /// <summary>One line of a streamed listing of buckets.</summary>
 internal sealed record BucketLine(string Bucket);
 

@@ -11,9 +11,11 @@ using Microsoft.AspNetCore.Http;
 
 namespace Dynamo.Http.Listing;
 
-/// <summary>Reads the items of a collection in the order of their sort keys, one page per request.</summary>
+/// <summary>Reads or deletes the items of a collection in the order of their sort keys, one page per request.</summary>
 internal sealed class QueryRoutes(NodeAccess node)
 {
+    private const string Pattern = "/buckets/{bucket}/collections/{key}";
+
     public static readonly ImmutableArray<RouteParameter> Range =
     [
         Text("prefix", "The first bytes of the sort keys. Default: all items."),
@@ -34,9 +36,13 @@ internal sealed class QueryRoutes(NodeAccess node)
 
     private static readonly string[] Known = RequestOptions.NamesOf(Options);
 
+    private static readonly ImmutableArray<RouteParameter> DeleteOptions = [.. Range, .. RequestOptions.Delete];
+
+    private static readonly string[] KnownToDelete = RequestOptions.NamesOf(DeleteOptions);
+
     public IEnumerable<Route> All =>
     [
-        new("GET", "/buckets/{bucket}/collections/{key}", "queryCollection", "keys", "Queries a collection", QueryAsync)
+        new("GET", Pattern, "queryCollection", "keys", "Queries a collection", QueryAsync)
         {
             Description = "Items come in unsigned byte order of their sort keys. The prefix and the bounds are "
                 + "percent-encoded bytes. Any page may be short or empty: only a missing `next` ends the query.",
@@ -47,14 +53,42 @@ internal sealed class QueryRoutes(NodeAccess node)
                 .. Failures.Request,
             ],
         },
+        new("DELETE", Pattern, "deleteItems", "keys", "Deletes a page of a collection's items", DeleteAsync)
+        {
+            Description = "Deletes the items that the same query finds, one by one. Pass `next` as `after` until it is "
+                + "missing. The request is not atomic, and safe to repeat. An empty prefix or bound is refused.",
+            Parameters = [.. Names.Key, .. DeleteOptions],
+            Answers =
+            [
+                new(200, "The number of items deleted.", typeof(DeletedItemsDocument), MediaTypes.Json),
+                Failures.NotLinearizable, .. Failures.Request,
+            ],
+        },
     ];
 
     private async Task QueryAsync(HttpContext http)
     {
         var text = new QueryText(http.Request, Known);
-        var query = new DynamoQuery(PathNames.KeyOf(http, text))
+        var query = QueryOf(http, text, new DynamoSortKey(text.Bytes("prefix")));
+        await SendAsync(http, await ReadPageAsync(http, text, query, RequestOptions.Of(text)));
+    }
+
+    private async Task DeleteAsync(HttpContext http)
+    {
+        Preconditions.Refuse(http.Request, "a delete of a collection's items");
+        var text = new QueryText(http.Request, KnownToDelete);
+        var query = QueryOf(http, text, text.SortKey("prefix"));
+        var settings = RequestSettings.Fresh(RequestOptions.Of(text));
+        var page = await ReadPageAsync(http, text, query, settings);
+        var deleted = await ItemDeletes.DeleteAsync(
+            node.Client, page.Items.ToAsyncEnumerable(), settings, http.RequestAborted);
+        await Answer.JsonAsync(http, new DeletedItemsDocument(deleted, page.Next), HttpJson.Plain.DeletedItemsDocument);
+    }
+
+    private static DynamoQuery QueryOf(HttpContext http, QueryText text, DynamoSortKey? prefix) =>
+        new(PathNames.KeyOf(http, text))
         {
-            Prefix = new DynamoSortKey(text.Bytes("prefix")),
+            Prefix = prefix,
             From = text.SortKey("from"),
             Above = text.SortKey("above"),
             To = text.SortKey("to"),
@@ -62,10 +96,13 @@ internal sealed class QueryRoutes(NodeAccess node)
             Descending = text.Flag("descending"),
             Limit = text.Number("limit", 1, PageMerge.MaxKeys),
         };
-        var (token, settings) = (text.Text("after") ?? "", RequestOptions.Of(text));
-        await SendAsync(http, await node.Reads.PageAsync(
+
+    private Task<QueryPage> ReadPageAsync(HttpContext http, QueryText text, DynamoQuery query, RequestSettings settings)
+    {
+        var token = text.Text("after") ?? "";
+        return node.Reads.PageAsync(
             http, query.Collection, query.Limit,
-            () => node.Client.QueryPageAsync(query, token, settings, http.RequestAborted)));
+            () => node.Client.QueryPageAsync(query, token, settings, http.RequestAborted));
     }
 
     public static async Task SendAsync(HttpContext http, QueryPage page)

@@ -8,7 +8,7 @@ public sealed class MistakeTests
     [Theory]
     [InlineData("gte k", "'get'")]
     [InlineData("GET k", "'get'")]
-    [InlineData("del k", "'delete'")]
+    [InlineData("del k", "'delete' or 'delete-items'")]
     [InlineData("imprt f", "'import'")]
     [InlineData("admin stauts", "'status'")]
     [InlineData("status", "'admin status'")]

@@ -48,7 +48,8 @@ public sealed class SortSyntaxTests
     {
         var commands = CommandTree.Create().Subcommands.SelectMany(command => command.Subcommands.Append(command))
             .Where(command => command.Arguments is [{ Name: "key" }, ..]);
-        Assert.Equal("query", Assert.Single(commands, command => command.Options.All(o => o.Name != "--sort")).Name);
+        var onCollections = commands.Where(command => command.Options.All(o => o.Name != "--sort"));
+        Assert.Equal(["query", "delete-items"], onCollections.Select(command => command.Name));
     }
 
     [Fact]

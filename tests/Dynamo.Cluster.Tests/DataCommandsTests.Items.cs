@@ -6,6 +6,30 @@ namespace Dynamo.Cluster.Tests;
 public sealed partial class DataCommandsTests
 {
     [Fact]
+    public async Task Items_are_deleted_by_their_own_command_which_not_found_names()
+    {
+        const string hint = "dynamo: not found: cy in bucket erased "
+            + "(the key has items: 'dynamo query' prints them, and 'dynamo delete-items' deletes them)\n";
+        string[] shell = ["shell", "--bucket", "erased", "--timeout", "30s"];
+        await nodes.Cli.RunOnAsync(Enumerable.Range(8, 4).Select(i => $"put cy --sort {i} --sort-type number v --w 3"), shell);
+        await RefusedAsync(1, hint, "delete", "cy", "--bucket", "erased");
+        await RefusedAsync(1, hint, "get", "cy", "--bucket", "erased");
+        string[] script =
+        [
+            "delete-items cy --prefix ''", "delete-items cy --above 9", "delete-items cy --above 10 --sort-type number",
+            "delete-items cy --json", "delete-items cy", "get cy",
+        ];
+
+        var ran = await nodes.Cli.RunOnAsync(script, shell);
+
+        Assert.Equal("deleted 1 item\n{\"key\":\"cy\",\"deleted\":3}\ndeleted 0 items\n", ran.Output);
+        Assert.Matches(
+            "^dynamo: --prefix is empty.*\ndynamo: nothing was deleted: .*add --sort-type number\n"
+            + "dynamo: not found: cy in bucket erased\n$",
+            ran.Errors);
+    }
+
+    [Fact]
     public async Task Items_are_written_queried_and_listed_apart_from_their_plain_key()
     {
         string[] script =

@@ -156,6 +156,36 @@ public sealed class ItemTests(HttpNode node) : IClassFixture<HttpNode>
         Assert.EndsWith("list them with items=true\n", Encoding.UTF8.GetString(received.ToArray()));
     }
 
+    [Fact]
+    public async Task A_delete_of_a_collection_takes_a_page_of_its_range_at_a_time()
+    {
+        await PutAsync("a", "b", "b", "c", "d", "e");
+        await node.PutAsync($"{Bucket}/keys/k", "plain");
+        var range = $"{Bucket}/collections/k?above=a&limit=3";
+
+        var first = (await node.SendAsync("DELETE", range, null)).Json;
+        var last = await node.SendAsync("DELETE", $"{range}&after={first.GetProperty("next")}", null);
+
+        Assert.Equal(3, first.GetProperty("deleted").GetInt32());
+        Assert.Equal("""{"deleted":1}""", last.Text);
+        Assert.Equal("""{"deleted":1}""", (await node.SendAsync("DELETE", $"{Bucket}/collections/k", null)).Text);
+        Assert.Equal("""{"deleted":0}""", (await node.SendAsync("DELETE", $"{Bucket}/collections/k", null)).Text);
+        Assert.Equal("plain", (await node.GetAsync($"{Bucket}/keys/k")).Text);
+    }
+
+    [Fact]
+    public async Task A_delete_of_a_collection_refuses_what_might_select_more_than_its_caller_meant()
+    {
+        await PutAsync("a");
+        var collection = $"{Bucket}/collections/k";
+
+        foreach (var query in (string[])["prefix=", "from=", "above=", "to=", "below", "sort=b", "allow-stale=true"])
+            Assert.Equal(400, (await node.SendAsync("DELETE", $"{collection}?{query}", null)).Status);
+        Assert.Equal(400, (await node.SendAsync("DELETE", collection, null, ("If-Match", "\"x\""))).Status);
+
+        Assert.Equal(200, (await node.GetAsync($"{Bucket}/keys/k?sort=a")).Status);
+    }
+
     private static string Hex(JsonElement bytes) => Convert.ToHexString(bytes.ValueKind == JsonValueKind.String
         ? Encoding.UTF8.GetBytes(bytes.GetString()!) : bytes.GetProperty("base64").GetBytesFromBase64());
 

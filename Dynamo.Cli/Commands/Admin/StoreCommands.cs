@@ -21,7 +21,8 @@ internal static partial class StoreCommands
     public static Command Compact()
     {
         var nodes = new Argument<string[]>("nodes") { Description = "Node names. Default: all, one at a time." };
-        var command = new Command("compact", "Returns the disk space of overwritten and deleted values now.") { nodes };
+        var command = new Command(
+            "compact", "Removes overwritten and deleted values from the files now, and returns their space.") { nodes };
         return AdminCall.Make(command, call => EachAsync(call, call.Get(nodes) ?? [], async node =>
         {
             var (before, after) = await call.Admin.CompactAsync(node, call.Timeout, call.Cancellation);

@@ -48,7 +48,7 @@ internal static class DataCall
             if (got.IsFound && (got.Values.Count > 0 || got.Data is not [T]))
                 throw new FailedException($"the key {key.KeyText(parsed)} holds something other than a {type}: see 'dynamo get'");
             if (parsed.GetValue(key.Json)) DataText.PrintJson(key.KeyText(parsed), got);
-            else if (!got.IsFound) key.PrintNotFound(parsed);
+            else if (!got.IsFound) await key.PrintNotFoundAsync(parsed, dynamo, cancellation);
             else DataText.Print(got.Data[0]);
             if (!parsed.GetValue(key.Json)) DataText.PrintExpiry(got);
             return got.IsFound ? ExitCodes.Done : ExitCodes.NotFound;
