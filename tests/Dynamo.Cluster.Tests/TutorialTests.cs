@@ -37,12 +37,12 @@ public sealed partial class TutorialTests : IDisposable
         await PasteAsync("clone/artifacts/tools/dynamo up --detach");
 
         foreach (var sequel in await Task.WhenAll(
-            PageAsync("learn/data-modelling.md"), PageAsync("use/function-indexes.md")))
+            PageAsync("learn/data-modelling.md"), PageAsync("use/function-indexes.md"), PageAsync("use/leases.md")))
         {
             await File.WriteAllTextAsync(Path.Combine(_dynamo.Folder, "Program.cs"), string.Concat(Blocks(sequel, "csharp")));
             await PasteAsync($"""
                 export PATH="$PWD/clone/artifacts/tools:$PATH"
-                {Blocks(sequel, "sh").Single().Replace("\n", " --timeout 30s\n", StringComparison.Ordinal)}
+                {Blocks(sequel, "sh")[0].Replace("\n", " --timeout 30s\n", StringComparison.Ordinal)}
                 dotnet build --no-restore -v q -warnaserror
                 """);
             Assert.Equal(string.Concat(Blocks(sequel, "text")), await PasteAsync("dotnet run --no-build"));
