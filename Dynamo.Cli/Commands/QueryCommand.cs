@@ -67,8 +67,8 @@ internal sealed class QueryCommand
 
     private async Task WarnOfOtherTypeAsync(ParseResult parsed, DynamoClient dynamo, CancellationToken cancellation)
     {
-        if (await _range.FindMismatchAsync(parsed, () => _key.TryReadFirstItemAsync(parsed, dynamo, cancellation)) is { } advice)
-            await Console.Error.WriteLineAsync($"dynamo: {TerminalText.Line(advice)}");
+        var advice = await _range.FindMismatchAsync(parsed, () => _key.TryReadFirstItemAsync(parsed, dynamo, cancellation));
+        if (advice is not null) await Console.Error.WriteLineAsync($"dynamo: {TerminalText.Line(advice)}");
     }
 
     private static IEnumerable<string> LinesOf(DynamoItem item, SortType[] types)

@@ -28,7 +28,8 @@ internal sealed class RangeOptions(SortTypeOption type)
         var query = new DynamoQuery(collection)
         {
             // A time is stored as text in UTC, so 2030-01 selects a month.
-            Prefix = _prefix.Of(parsed, [.. types.Select((part, i) => part == SortType.Time && IsLast(i) ? SortType.Text : part)]),
+            Prefix = _prefix.Of(
+                parsed, [.. types.Select((part, i) => part == SortType.Time && IsLast(i) ? SortType.Text : part)]),
             From = _from.Of(parsed, types),
             Above = PastTuples(_above),
             To = PastTuples(_to),

@@ -21,7 +21,7 @@ public sealed partial class DynamoBucket<T>
     /// </param>
     /// <param name="settings">Overrides of the bucket's options for each request. A TTL applies only to a new value.</param>
     /// <param name="cancellation">Cancels the wait; the operation may still take effect.</param>
-    /// <exception cref="DynamoOutcomeUnknownException">The log no longer shows the outcome. Do not repeat the call.</exception>
+    /// <exception cref="DynamoOutcomeUnknownException">The log cannot show the outcome. Do not repeat.</exception>
     /// <exception cref="DynamoException">
     /// The time is over, or a request was rejected. Repeat the call with the same id while the log would remember it.
     /// </exception>

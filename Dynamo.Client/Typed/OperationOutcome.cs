@@ -22,6 +22,6 @@ public sealed class OperationOutcome<T>(OperationStatus status, Versioned<T> cur
     /// <summary>What became of the operation.</summary>
     public OperationStatus Status { get; } = status;
 
-    /// <summary>The value that the call wrote, or else the last one that it read, which may include later operations.</summary>
+    /// <summary>The value that the call wrote, or else the last that it read, which may have later operations.</summary>
     public Versioned<T> Current { get; } = current;
 }

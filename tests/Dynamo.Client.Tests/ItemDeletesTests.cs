@@ -77,7 +77,8 @@ public sealed class ItemDeletesTests(OneNode node) : IClassFixture<OneNode>
         var client = DispatchProxy.Create<IDynamoClient, TypedCallsTests.ScriptedClient>();
         var script = (TypedCallsTests.ScriptedClient)client;
         var found = new GetResult([new byte[1]], default, 2);
-        script.Page = new([.. Enumerable.Range(0, count).Select(i => new DynamoItem(_key with { Sort = $"{i}" }, found))], null);
+        var items = Enumerable.Range(0, count).Select(i => new DynamoItem(_key with { Sort = $"{i}" }, found));
+        script.Page = new([.. items], null);
         return (client, script);
     }
 }

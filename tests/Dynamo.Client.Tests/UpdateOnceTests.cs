@@ -193,7 +193,8 @@ public sealed class UpdateOnceTests : IClassFixture<OneNode>, IAsyncLifetime
         var wallet = new Wallet(1, new OperationLog("id", 7, ["a", "b"]));
         IDynamoCodec<Wallet>[] codecs =
         [
-            DynamoCodec.Document<Wallet>(), DynamoCodec.WebJson<Wallet>(), DynamoCodec.Json<Wallet>(JsonSerializerOptions.Default),
+            DynamoCodec.Document<Wallet>(), DynamoCodec.WebJson<Wallet>(),
+            DynamoCodec.Json<Wallet>(JsonSerializerOptions.Default),
         ];
 
         Assert.All(codecs, codec => Assert.Equivalent(wallet, codec.Decode(codec.Encode(wallet)), strict: true));

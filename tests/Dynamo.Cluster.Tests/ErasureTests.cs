@@ -40,7 +40,8 @@ public sealed partial class ErasureTests : IDisposable
         await WriteCustomerAsync(client, "u17", _marker);
         await RunAsync($"'{_dynamo.Program}' up --detach");
         var before = FilesWithMarker();
-        Assert.All(["n1", "n2", "n3"], node => Assert.Contains(before, file => file.Contains($"/{node}/", StringComparison.Ordinal)));
+        Assert.All(
+            ["n1", "n2", "n3"], node => Assert.Contains(before, file => file.Contains($"/{node}/", StringComparison.Ordinal)));
 
         var page = await File.ReadAllTextAsync($"{TutorialTests.RootOf()}/docs/use/erasure.md");
         var output = await RunAsync(string.Concat(Step.Matches(page).Select(step => step.Groups["commands"].Value)));

@@ -95,8 +95,8 @@ public sealed class ScrubTests : IDisposable
         _folder.Open().Dispose();
         using (var connection = Connection.Open(_folder.At(SqliteBackend.FileName), mayCreate: false))
         {
-            connection.Execute(
-                $"CREATE TABLE spare {TableRewrite.Columns}; INSERT INTO spare VALUES (0, x'01', x'{Convert.ToHexString(Marker)}')");
+            connection.Execute($"CREATE TABLE spare {TableRewrite.Columns}");
+            connection.Execute($"INSERT INTO spare VALUES (0, x'01', x'{Convert.ToHexString(Marker)}')");
         }
         using var store = _folder.Open();
         Assert.NotEmpty(FilesWithMarker());
@@ -115,7 +115,8 @@ public sealed class ScrubTests : IDisposable
 
         await store.CompactAsync();
 
-        Assert.Contains(_folder.Log, line => line.EndsWith("a backup or another long read was running", StringComparison.Ordinal));
+        Assert.Contains(
+            _folder.Log, line => line.EndsWith("a backup or another long read was running", StringComparison.Ordinal));
     }
 
     private static RecordKey KeyOf(int number) => new(StorageKey.Of($"key-{number}"));
