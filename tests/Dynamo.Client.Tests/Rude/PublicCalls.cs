@@ -16,6 +16,8 @@ internal static class PublicCalls
         ["AdminCompatibility"] = "It extends DynamoAdmin.",
         ["DynamoSchema"] = "It sets up buckets.",
         ["DynamoIndex`1"] = "A function index is a background job. It writes through the drawn calls.",
+        ["DynamoBucket`1.UpdateOnceAsync"] = "It needs a document with a log. It makes the requests of UpdateIfAsync.",
+        ["DynamoCollection`1.UpdateOnceAsync"] = "It calls that of the bucket.",
         ["DynamoClient.ConnectAsync"] = "It makes the client.",
         ["DynamoClient.DisposeAsync"] = "It ends the client.",
     };
