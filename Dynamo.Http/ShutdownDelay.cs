@@ -33,7 +33,7 @@ internal static partial class ShutdownDelay
         var delay = Within(shutdownTimeout, settings);
         if (delay < settings.Http.ShutdownDelay) IsShortened(logger, delay.TotalSeconds, shutdownTimeout.TotalSeconds);
         if (delay == TimeSpan.Zero) return;
-        NodePaths.Of(system, self).Tell(new StopDelayed());
+        StopSequence.BeginDelay(NodePaths.Of(system, self));
         HasBegun(logger, delay.TotalSeconds);
         await Task.WhenAny(Task.Delay(delay, end), system.WhenTerminated);
     }

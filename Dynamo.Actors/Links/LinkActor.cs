@@ -76,7 +76,6 @@ internal sealed class LinkActor : BackgroundJob
                 Respond(() => Task.FromResult<IWireMessage>(Report(withState: false) with { State = SavedOrders.Read(_node) }));
                 break;
             case ConfirmOrders request: Respond(() => _orders.ConfirmAsync(request)); break;
-            case CleanStopRequest: _node.Run(StopCleanlyAsync(Sender)); break;
             case LinkRequest request:
                 Respond(() => ServeAsync(request), (_, body) => new LinkResponse(PackedMessage.Pack(body)));
                 break;
@@ -198,12 +197,6 @@ internal sealed class LinkActor : BackgroundJob
     {
         await _orders.DemandProofAsync(order.Peer);
         return Report(withState: false);
-    }
-
-    private async Task StopCleanlyAsync(IActorRef sender)
-    {
-        await CleanStop.RunAsync(_node);
-        sender.Tell(new CleanStopEnded());
     }
 
     private void OnOrder(IWireMessage order) => Respond(

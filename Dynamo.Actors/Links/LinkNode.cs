@@ -43,8 +43,6 @@ internal sealed class LinkNode(
 
     public ActorSystem System { get; } = actor.System;
 
-    public IActorRef Root { get; } = actor.Parent;
-
     public ILoggingAdapter Log { get; } = actor.GetLogger();
 
     public BackgroundFailures Failures { get; } = new(actor.GetLogger());

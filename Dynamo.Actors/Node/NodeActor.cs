@@ -187,7 +187,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 break;
             case StopDelayed: _mode.On(ModeEvent.StopDelayed); break;
             case StopRequest: OnStopRequest(); break;
-            case RefuseWrites:
+            case BeginHandoff:
                 _mode.On(ModeEvent.HandOffBegan);
                 Context.Child(Named(NodePaths.Replica)).Forward(message);
                 break;
@@ -414,9 +414,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private void OnStopRequest()
     {
         ChangeDrain(ModeEvent.StopBegan);
-        var (gossiper, links) = (Context.Child(NodePaths.Gossiper), Context.Child(NodePaths.Links));
-        var view = Mode.RenewsStore ? null : _last?.View;
-        CountInFlightAsync().PipeTo(Sender, success: inFlight => new StopProgress(inFlight, view, gossiper, links));
+        var owners = Mode.RenewsStore || _last is null ? null : new Placement(_last.View, _settings.Bucket);
+        CountInFlightAsync().PipeTo(Sender, success: inFlight => new StopProgress(inFlight, owners));
     }
 
     private void ChangeDrain(ModeEvent happened)

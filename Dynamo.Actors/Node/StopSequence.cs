@@ -1,9 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Gossip;
-using Dynamo.Actors.Links;
 using Dynamo.Actors.Membership;
+using Dynamo.Actors.Storage;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
@@ -16,10 +17,12 @@ internal sealed record StopDelayed;
 internal sealed record StopRequest;
 
 /// <param name="InFlight">The requests that the node still coordinates.</param>
-/// <param name="View">Null: the node does not serve, and may lack the two actors.</param>
-internal sealed record StopProgress(int InFlight, ClusterView? View, IActorRef Gossiper, IActorRef Links);
+/// <param name="Owners">Null: the node does not serve, and may lack its other actors.</param>
+internal sealed record StopProgress(int InFlight, Placement? Owners);
 
-/// <summary>What a node does between the signal to stop and the end of its actor system.</summary>
+/// <summary>
+/// What a node does between the signal to stop and the end of its actor system. Nothing else sets a <see cref="StopStage"/>.
+/// </summary>
 /// <param name="node">The node's root actor.</param>
 /// <param name="timeout">The time for the requests in flight, and again for the handoff.</param>
 /// <param name="cancellation">Skips the remaining steps.</param>
@@ -29,38 +32,45 @@ internal sealed class StopSequence(ActorSystem system, IActorRef node, TimeSpan 
 
     // 'dynamo down' kills a node after ten seconds, and the drain needs some of them.
     private static readonly TimeSpan NoticeTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan PollTimeout = NoticeTimeout / 2;
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(200);
 
     // A request that has crossed the last hint must still be refused, or it would time out in doubt.
     private static readonly TimeSpan LastRefusals = TimeSpan.FromMilliseconds(100);
 
     private TimeSpan Now => system.Scheduler.MonotonicClock;
 
-    /// <summary>For a node whose root actor responds at once. The last poll of each wait may begin just before its timeout.</summary>
-    public static TimeSpan MaxDuration(TimeSpan timeout)
-    {
-        var notice = NoticeTimeout + PollTimeout;
-        return timeout + DrainInterval + (timeout > notice ? timeout : notice) + LastRefusals;
-    }
+    /// <summary>For a node whose root actor responds at once. The drain's last poll may begin just before its timeout.</summary>
+    public static TimeSpan MaxDuration(TimeSpan timeout) =>
+        timeout + DrainInterval + (timeout > NoticeTimeout ? timeout : NoticeTimeout) + LastRefusals;
 
-    public async Task RunAsync()
+    /// <summary>Makes the node unready. It serves as before until <see cref="RunAsync"/>.</summary>
+    public static void BeginDelay(IActorRef node) => node.Tell(new StopDelayed());
+
+    /// <returns>The result of the handoff, which is logged too.</returns>
+    public async Task<HandoffResult> RunAsync()
     {
+        Placement? owners = null;
+        HandoffResult? result = null;
         try
         {
-            TellClients(await DrainAsync());
-            var progress = await AwaitRequestsAsync();
-            if (progress.View is not { } view) return;
-            await Task.WhenAll(GiveNoticeAsync(progress.Gossiper, view), HandOffAsync(progress.Links));
+            TellClients((await DrainAsync()).Owners);
+            owners = (await AwaitRequestsAsync()).Owners;
+            var handoff = HandOffAsync(owners);
+            await Task.WhenAll(GiveNoticeAsync(owners), handoff);
+            result = await handoff;
             // Once more, because a directory from a peer without the notice has erased the first hint.
-            TellClients(progress);
-            await PauseAsync(LastRefusals);
+            TellClients(owners);
+            await system.Pause(LastRefusals, cancellation);
         }
-        catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
+        catch (AskTimeoutException)
         {
-            // A node that does not respond has nothing to finish, and a caller that cancels waits no longer.
+            result = HandoffResult.Skipped("this node's actors do not respond");
         }
+        catch (OperationCanceledException)
+        {
+            result ??= HandoffResult.Failed("the host waits no longer (HostOptions.ShutdownTimeout)");
+        }
+        Log(result, isLinked: owners?.View.State.Links.Datacenters.IsEmpty == false);
+        return result;
     }
 
     private Task<StopProgress> DrainAsync() =>
@@ -71,71 +81,60 @@ internal sealed class StopSequence(ActorSystem system, IActorRef node, TimeSpan 
         var deadline = Now + timeout;
         while (true)
         {
-            await PauseAsync(DrainInterval);
+            await system.Pause(DrainInterval, cancellation);
             var progress = await DrainAsync();
             if (progress.InFlight == 0 || Now >= deadline) return progress;
         }
     }
 
     /// <summary>Sends the response of a drained node to a request for the directory, which clients also take unasked.</summary>
-    private void TellClients(StopProgress progress)
+    private void TellClients(Placement? owners)
     {
-        if (progress.View is not { } view) return;
-        var hint = Directories.Unchanged(view, isDraining: true);
+        if (owners is null) return;
+        var hint = Directories.Unchanged(owners.View, isDraining: true);
         var provider = ((ExtendedActorSystem)system).Provider;
         foreach (var client in RecentClients.Of(system).All) provider.ResolveActorRef(client).Tell(hint, node);
     }
 
-    private async Task HandOffAsync(IActorRef links)
-    {
-        if (await TryAskAsync<CleanStopEnded>(links, new CleanStopRequest(), timeout) is not null) return;
-        Logging.GetLogger(system, "stop").Warning(
-            "the handoff did not end within {0} s (dynamo.request.timeout): the peers may lack some of this node's records "
-                + "until it runs again, and recovery points and 'dynamo admin sync' wait for it",
-            timeout.TotalSeconds);
-    }
-
     /// <summary>Gives the node's <see cref="StopNotices">notice</see>, and waits until its live peers have it.</summary>
-    private async Task GiveNoticeAsync(IActorRef gossiper, ClusterView view)
+    private Task GiveNoticeAsync(Placement? owners)
     {
-        var deadline = Now + NoticeTimeout;
-        if (!StopNotices.IsGiven(StopNotices.Give(view.State, view.Self), view.Self)) return;
-        var notice = new ChangeState(state => StopNotices.Give(state, view.Self));
-        if (await TryAskAsync<ChangeState>(gossiper, notice, PollTimeout) is null) return;
-        Member[] unaware = [.. StopNotices.Recipients(view)];
-        Array.ForEach(unaware, GossipWith);
-        await PauseAsync(FirstPause);
-        await new UntilAllKnow(FirstPause, MaxPause, PauseAsync).RunAsync(PollAsync, _ => Now >= deadline, GossipWith);
-
-        async Task<Member[]> PollAsync()
-        {
-            var states = await Task.WhenAll(unaware.Select(peer => StateAtAsync(NodePaths.GossiperAt(system, peer.Address))));
-            var own = await StateAtAsync(gossiper) ?? view.State;
-            // A peer that stops too relays nothing more, and may have ended already.
-            unaware = [.. unaware.Where((peer, i) => !HasNotice(states[i]) && !StopNotices.IsGiven(own, peer.Id))];
-            return unaware;
-        }
-
-        bool HasNotice(ClusterState? state) => state is not null && StopNotices.IsGiven(state, view.Self);
-
-        void GossipWith(Member peer) => gossiper.Tell(new Introduce(peer.Address), ActorRefs.NoSender);
+        if (owners is not { View: var view } || !StopNotices.IsGiven(StopNotices.Give(view.State, view.Self), view.Self))
+            return Task.CompletedTask;
+        return new StopStep(system, NoticeTimeout, cancellation).AnnounceAsync(
+            view, state => StopNotices.Give(state, view.Self), state => StopNotices.IsGiven(state, view.Self));
     }
 
-    private async Task<ClusterState?> StateAtAsync(IActorRef gossiper) =>
-        (await TryAskAsync<ClusterDirectory>(gossiper, DirectoryRequest.Whole, PollTimeout))?.State;
-
-    private async Task<T?> TryAskAsync<T>(IActorRef target, object request, TimeSpan limit)
-        where T : class
+    private async Task<HandoffResult> HandOffAsync(Placement? owners)
     {
-        try
+        if (owners is null) return HandoffResult.Skipped(CleanStops.DoesNotServe);
+        if (CleanStops.WhyNotBegin(owners) is { } obstacle) return HandoffResult.Skipped(obstacle);
+        var step = new StopStep(system, timeout, cancellation);
+        return await step.TryAskAsync<object>(node, new BeginHandoff()) switch
         {
-            return await system.AskFromOutside<object>(target, request, limit, cancellation) as T;
-        }
-        catch (AskTimeoutException)
-        {
-            return null;
-        }
+            null => HandoffResult.TimedOut("this node's disk did not finish its commits"),
+            AdminRefused refused => HandoffResult.Failed(refused.Reason),
+            _ => await new CleanStop(step, node, owners).RunAsync(),
+        };
     }
 
-    private Task PauseAsync(TimeSpan time) => system.Pause(time, cancellation);
+    private void Log(HandoffResult result, bool isLinked)
+    {
+        if (result.Ending == HandoffEnding.Done) return;
+        var log = Logging.GetLogger(system, "stop");
+        var ending = result.Ending switch
+        {
+            HandoffEnding.Skipped => "was skipped",
+            HandoffEnding.TimedOut => $"did not end within {timeout.TotalSeconds} s (dynamo.request.timeout)",
+            _ => "failed",
+        };
+        if (result.Ending == HandoffEnding.Skipped && !isLinked)
+        {
+            log.Info("the handoff {0}, because {1}", ending, result.Reason);
+            return;
+        }
+        log.Warning(
+            "the handoff {0}, because {1}: the peers may lack some of this node's records until it runs again{2}",
+            ending, result.Reason, isLinked ? ", and recovery points and 'dynamo admin sync' wait for it" : "");
+    }
 }

@@ -10,6 +10,12 @@ internal sealed record FindForeignRecords(Placement Owners);
 /// <param name="Partitions">Null: the store cannot tell.</param>
 internal sealed record ForeignRecordsFound(PartitionSet? Partitions);
 
+/// <summary>Asks the scanner whether the store has records that a push to the other owners would leave out.</summary>
+internal sealed record FindLeftovers(Placement Owners);
+
+/// <param name="Reason">Null: it has none.</param>
+internal sealed record Leftovers(string? Reason);
+
 /// <summary>Finds the records that a store holds for other nodes, with one seek for each partition that has any.</summary>
 internal static class ForeignRecords
 {
@@ -26,6 +32,19 @@ internal static class ForeignRecords
         catch (StoreException)
         {
             return new(null);
+        }
+    }
+
+    public static Leftovers FindLeftovers(IStorageEngine engine, Placement owners)
+    {
+        if (engine.Figures.Hints > 0) return new("this node holds hints");
+        try
+        {
+            return new(Strays(engine, owners).Any() ? "this node still holds partitions that it no longer owns" : null);
+        }
+        catch (StoreException e)
+        {
+            return new(e.Message);
         }
     }
 

@@ -30,6 +30,8 @@ internal sealed record StepsApplied(StepBatch Batch, Vote[] Votes);
 /// <summary>The result of each write of a <see cref="MintBatch"/>, in the same order.</summary>
 public sealed record Minted(ImmutableArray<Applied> Applied, bool Synced);
 
-
-/// <summary>The node is about to stop, and is to get no record that no peer has. Returned once it holds.</summary>
-internal sealed record RefuseWrites;
+/// <summary>
+/// The node is about to stop, and is to get no record that no peer has. Returned once the store has committed every write that
+/// it will ever take; a store that has failed gives <see cref="AdminRefused"/>.
+/// </summary>
+internal sealed record BeginHandoff;

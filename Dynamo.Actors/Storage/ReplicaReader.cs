@@ -64,6 +64,7 @@ internal sealed class ReplicaReader : UntypedActor
             case SliceRequest asked: Sender.Tell(SliceOf(asked)); break;
             case KeyStatesRequest asked: Sender.Tell(StatesOf(asked)); break;
             case FindForeignRecords asked: Sender.Tell(ForeignRecords.Find(_engine, _hintsUnderWay, asked.Owners)); break;
+            case FindLeftovers asked: Sender.Tell(ForeignRecords.FindLeftovers(_engine, asked.Owners)); break;
             case ExplainHere asked: Sender.Tell(Explain(asked)); break;
             case KeysRequest asked: List(asked, refusesWrites: false); break;
             case WhileRefusing(KeysRequest asked): List(asked, refusesWrites: true); break;

@@ -96,7 +96,9 @@ internal sealed class StorageReplica : UntypedActor
                 _engine.UseFeatureLevel(_level);
                 break;
             // The mode has changed already, so the store has every write that this actor will ever take.
-            case RefuseWrites: Sender.Tell(message); break;
+            case BeginHandoff:
+                _engine.WriteAsync([]).PipeTo(Sender, Self, _ => message, e => new AdminRefused(e.GetBaseException().Message));
+                break;
             // Anti-entropy brings only records that a peer keeps.
             case WriteBatch writes when RefusesWrites && writes.Items.Any(item => item.Cause != WriteCause.AntiEntropy):
                 Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused));

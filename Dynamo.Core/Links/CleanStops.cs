@@ -10,13 +10,24 @@ namespace Dynamo.Core.Links;
 /// </summary>
 internal static class CleanStops
 {
-    /// <summary>Whether a stopping node's records can all be on other primaries.</summary>
-    public static bool IsPossible(Placement owners) => owners.View is var view && view.Level >= FeatureLevel.V070
-        && !view.Ring.IsNone && !view.IsInDoubt && view.State.Ring.IsSettled && !view.State.OpenMoves.Any()
-        && owners.Sizes[0] > 1 && view.Ring.Nodes.Count() > 1;
+    public const string DoesNotServe = "this node does not serve";
+
+    /// <summary>Why a stopping node begins no handoff; null: all its records can get to other primaries.</summary>
+    public static string? WhyNotBegin(Placement owners) =>
+        WhyImpossible(owners) ?? (Down(owners.View) is [var down, ..] ? $"node {down} is down" : null);
+
+    /// <summary>Why the pushes that followed one ring prove nothing now; null: the node may set its mark.</summary>
+    /// <param name="now">Null: the node no longer serves.</param>
+    public static string? WhyOutdated(Placement used, Placement? now)
+    {
+        if (now is null) return DoesNotServe;
+        return now.View.Ring.Epoch != used.View.Ring.Epoch ? "the ring has changed" : WhyImpossible(now);
+    }
 
     public static SiteState MarkOf(Member node) =>
         SiteState.Empty.With(MarkKind.CleanStop, node.Id.Name, new SiteMark(node.Incarnation));
+
+    public static bool HasMark(ClusterState state, SiteState mark) => state.Site.Merge(mark).Hash == state.Site.Hash;
 
     public static NodeId[] Down(ClusterView view) => [.. view.State.RingMembers.Where(node => !view.IsHealthy(node)).Order()];
 
@@ -46,5 +57,16 @@ internal static class CleanStops
                 state = state.With(state.Site.With(MarkKind.CleanStop, name, MarkStage.Closed));
         }
         return state;
+    }
+
+    private static string? WhyImpossible(Placement owners)
+    {
+        var view = owners.View;
+        if (view.Ring.IsNone || view.IsInDoubt) return DoesNotServe;
+        if (view.Ring.Nodes.Count <= 1) return "the ring has only one node";
+        if (view.Level < FeatureLevel.V070) return "the feature level is below 0.7.0";
+        if (!view.State.Ring.IsSettled) return "the ring is changing";
+        if (view.State.OpenMoves.Any()) return "the N of a bucket is changing";
+        return owners.Sizes[0] > 1 ? null : "some keys have only one replica (N = 1)";
     }
 }

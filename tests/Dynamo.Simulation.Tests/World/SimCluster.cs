@@ -230,7 +230,7 @@ public sealed class SimCluster : IDisposable
     }
 
     /// <summary>The steps of a stop before the node's actors end.</summary>
-    public static Task RunStopSequenceAsync(SimNode node) =>
+    internal static Task<HandoffResult> RunStopSequenceAsync(SimNode node) =>
         new StopSequence(node.Process.System!, node.Root, node.RequestTimeout, CancellationToken.None).RunAsync();
 
     /// <summary>The founders wait ten rounds for a missing one.</summary>
