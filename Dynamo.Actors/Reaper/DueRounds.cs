@@ -23,16 +23,26 @@ internal sealed class DueRounds(DynamoSettings settings, ActorSystem system)
     // After this time the first primary may never ask: its disk may hang.
     private const long OverdueMs = 5000;
 
+    private long _passBeganMs;
+    private long _previousPassBeganMs;
+
     public ClusterView View { get; set; } = new(settings.Node.Id, ClusterState.Empty, []);
 
-    /// <summary>Skips the keys that another node coordinates, until they are overdue. A key whose round fails stays due.</summary>
-    /// <remarks>Reads <see cref="View"/> only before its first await.</remarks>
+    /// <summary>Call when the scan of the due keys starts from the oldest one.</summary>
+    public void BeginPass(long cutoffMs) => (_previousPassBeganMs, _passBeganMs) = (_passBeganMs, cutoffMs);
+
+    /// <summary>
+    /// Skips the keys that another node coordinates, until they are overdue and have outlasted a whole pass. In a backlog, each
+    /// primary so works on its own keys, and waits for no round of the others. A key whose round fails stays due.
+    /// </summary>
+    /// <remarks>Reads this object's state only before its first await.</remarks>
     public async Task RunAsync(IEnumerable<DueKey> due, long cutoffMs)
     {
         var view = View;
+        var takesOverUpToMs = Math.Min(cutoffMs - OverdueMs, _previousPassBeganMs);
         var own = due.Select(entry => (entry.Key, entry.At, Route: RouteOf(view, entry.Key)))
             .Where(round => round.Route.IndexOf(view.Self) is var place
-                && (place == 0 || (place > 0 && cutoffMs - round.At >= OverdueMs)));
+                && (place == 0 || (place > 0 && round.At <= takesOverUpToMs)));
         foreach (var chunk in own.Chunk(MaxInFlight))
         {
             var replies = await Task.WhenAll(chunk.Select(round => CloseAsync(round.Key, round.Route, view)));

@@ -69,6 +69,7 @@ internal sealed class ExpiryActor(DynamoSettings settings, IStorageEngine engine
     {
         if (_clock.BurialCutoffMs(settings.Clock.MaxSkew) is not { } cutoffMs) return null;
         cutoffMs = Math.Min(cutoffMs, (_remoteOffsetMs + (long)Now.TotalMilliseconds) ?? cutoffMs);
+        if (after is null) _rounds.BeginPass(cutoffMs);
         var due = engine.ScanDue(DueKind.Expiry, cutoffMs, after, StepKeys);
         var linearizable = new List<DueKey>();
         var (burials, room) = (ImmutableArray.CreateBuilder<Mutation>(), new ByteBudget(StepBytes));

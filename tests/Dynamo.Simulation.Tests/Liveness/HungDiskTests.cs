@@ -14,6 +14,7 @@ public sealed class HungDiskTests
 {
     private static readonly RequestSettings Patient = new(Timeout: TimeSpan.FromSeconds(30));
     private static readonly SimOptions LongGrace = new(Nodes: 3, Partitions: 4) { Grace = TimeSpan.FromMinutes(1) };
+    private static readonly SimOptions EvenShares = new(Nodes: 3, Partitions: 64) { Grace = LongGrace.Grace };
 
     [Fact]
     public void A_node_refills_beside_a_disk_that_hangs_in_the_sync_of_a_step() => Run(stage =>
@@ -168,6 +169,30 @@ public sealed class HungDiskTests
         stage.Pass(12);
 
         Assert.All(stage.RecordsOf("ann")[1..], record => Assert.True(record.IsDeleted));
+    });
+
+    // Primaries that ask for each other's keys wait for the same rounds, and so work at the pace of one.
+    [Fact]
+    [Trait("Level", "Soak")]
+    public void Overdue_leases_expire_as_fast_as_the_first_ones() => Run(options: EvenShares, test: stage =>
+    {
+        var (world, store) = (stage.Cluster.World, stage.Cluster.Nodes[0].Engine!);
+        var due = world.Now + TimeSpan.FromSeconds(10);
+        foreach (var chunk in Enumerable.Range(0, 2500).Chunk(50))
+            stage.Await(Task.WhenAll(chunk.Select(i => stage.ClaimAsync($"k{i}", "1", due - world.Now))));
+        foreach (var node in stage.Cluster.Nodes) node.Disk.Stall = TimeSpan.FromMilliseconds(200);
+
+        var (early, late) = (ExpiriesInTenSecondsFrom(2), ExpiriesInTenSecondsFrom(14));
+
+        Assert.True(early > 0 && late > 0.8 * early, $"{early} leases, then {late}");
+
+        long ExpiriesInTenSecondsFrom(int second)
+        {
+            world.RunFor(due + TimeSpan.FromSeconds(second) - world.Now);
+            var before = store.Tombstones;
+            stage.Pass(10);
+            return store.Tombstones - before;
+        }
     });
 
     private static void AssertPasses(Func<ScriptedRun, IEnumerable<Violation>> script) =>
