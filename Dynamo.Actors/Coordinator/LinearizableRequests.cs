@@ -148,7 +148,7 @@ internal sealed class LinearizableRequests(RequestContext context)
             return;
         }
         _turns.Add(call.Request.Key, new());
-        Run(call, operation, hasTurn: true, mayDetour);
+        UseTurn(call, operation, mayDetour);
     }
 
     private void PassTurn(StorageKey key)
@@ -161,7 +161,21 @@ internal sealed class LinearizableRequests(RequestContext context)
             return;
         }
         WaitingCount--;
-        Run(next.Request.Call, next.Operation, hasTurn: true, next.Request.MayDetour);
+        UseTurn(next.Request.Call, next.Operation, next.Request.MayDetour);
+    }
+
+    // On slow disks, a peer's round outlasts the lent turn, and the client repeats its get. A round here would outbid the peer's,
+    // so the get queues there. A write does not, because it would end in doubt if the peer has died.
+    private void UseTurn(ClientCall call, RegisterOperation operation, bool mayDetour)
+    {
+        var key = call.Request.Key;
+        if (mayDetour && call.Request is GetRequest && _lent.Find(turn => turn.Key == key) is { } lent
+            && context.View.IsHealthy(lent.Peer))
+        {
+            _freed.Enqueue(key);
+            context.Delegate(call, Relay.StartAsync(context, call, [lent.Peer]), reply => EndDetour(call, operation, reply!));
+        }
+        else Run(call, operation, hasTurn: true, mayDetour);
     }
 
     // A write that began just before its deadline would end in doubt.
@@ -235,9 +249,14 @@ internal sealed class LinearizableRequests(RequestContext context)
             // This node sends no steps meanwhile, so nothing else would show that the peers are as slow as it is.
             foreach (var peer in faster) context.Stores.NoteRound(peer, context.Now - began);
             if (reply is null) context.Replies.AddFailure(call, failure!);
-            else if (reply.Refusal() is null or RefusalKind.Overloaded) context.Replies.Add(call, reply);
-            else AwaitTurn(call, operation, mayDetour: false);
+            else EndDetour(call, operation, reply);
         });
+    }
+
+    private void EndDetour(ClientCall call, RegisterOperation operation, ClientReply reply)
+    {
+        if (reply.Refusal() is null or RefusalKind.Overloaded) context.Replies.Add(call, reply);
+        else AwaitTurn(call, operation, mayDetour: false);
     }
 
     // Only once: afterwards the turn is another request's, and a node must never run two rounds of a key.
@@ -301,6 +320,8 @@ internal sealed class LinearizableRequests(RequestContext context)
     private sealed class LentTurn(StorageKey key, NodeId peer, TimeSpan until)
     {
         public StorageKey Key => key;
+
+        public NodeId Peer => peer;
 
         public bool IsGivenUp { get; set; }
 

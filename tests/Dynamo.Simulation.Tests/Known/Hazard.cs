@@ -8,7 +8,4 @@ public enum Hazard
 
     /// <summary>A node loses its disk while a put's coordinator has a hung disk, and its third replica a slow one.</summary>
     RefillBesideTwoSlowDisks,
-
-    /// <summary>While all disks are slow, full ones refuse a linearizable put, and the key's next get times out.</summary>
-    SlowGetAfterRefusedPut,
 }

@@ -58,6 +58,9 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         DisasterScripts.LoseNewDiskInPartition,
         DisasterScripts.FoundBesideLostNewDisk,
         DisasterScripts.LoseBothNewDisksInTurn,
+        () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 700),
+        () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 1000),
+        () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 1400),
     ];
 
     /// <summary>Such scripts that take more than ten seconds.</summary>

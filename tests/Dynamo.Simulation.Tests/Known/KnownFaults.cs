@@ -25,13 +25,6 @@ internal static class KnownFaults
             && found.Text.StartsWith($"{Verb.Query} {Workload.Registers}/", StringComparison.Ordinal)
             && found.Text.Contains("the key is linearizable", StringComparison.Ordinal)),
 
-        // The get needs a round too. Its coordinator passes it to a peer that only seems faster. The lent turn expires
-        // before the peer's round ends, so the client's next attempt starts a rival round.
-        new("rival-rounds-of-a-get-on-slow-disks", RegisterScripts.GetOnSlowDisksAfterRefusedPut, (found, world) =>
-            Breaks(Hazard.SlowGetAfterRefusedPut, Rule.Available)(found, world)
-            && found.Text.StartsWith($"{Verb.Get} {Workload.Registers}/", StringComparison.Ordinal)
-            && found.Text.Contains("the key is linearizable", StringComparison.Ordinal)),
-
         // A plain put is spread before its coordinator's sync, and a comparison waits for no replica's sync.
         new("refill-misses-put-beside-two-slow-disks", HungDiskCourses.PutBesideTwoSlowDisks,
             Breaks(Hazard.RefillBesideTwoSlowDisks, Rule.StrictQuorums)),

@@ -29,7 +29,7 @@ internal static class RegisterScripts
             run.Send(new Operation(Verb.Query, new Key(item.Bucket, "")) { Selection = new(item.Collection) })[0];
     }
 
-    public static SimulationRun GetOnSlowDisksAfterRefusedPut()
+    public static SimulationRun GetOnSlowDisksAfterRefusedPut(int syncMs)
     {
         // A coordinator cuts a request's timeout to half of the grace period.
         var options = new SimOptions(Nodes: 3) { Grace = TimeSpan.FromMinutes(1) };
@@ -39,14 +39,13 @@ internal static class RegisterScripts
         primaries[1].Disk.Room = DiskRoom.DeletesOnly;
         run.Kill(primaries[2]);
         var client = new ClientEndpoint(run.Cluster.Client("patient", resendsPuts: false), RegisterLiveness.LongTimeout);
-        foreach (var node in run.Nodes) node.Disk.Stall = TimeSpan.FromSeconds(1);
-        var put = Send(Verb.PutIfAbsent);
+        foreach (var node in run.Nodes) node.Disk.Stall = TimeSpan.FromMilliseconds(syncMs);
+        Assert.Equal(Ending.NoEffect, Send(Verb.PutIfAbsent).Ending);
         // The first primary syncs the promise that the refused put has left.
         run.Cluster.Finish(run.Workload.PauseAsync(TimeSpan.FromSeconds(3)));
 
         var get = Send(Verb.Get);
 
-        if (RegisterLiveness.IsTimeoutAfterRefusedPut(put, get)) run.Cluster.Hazards.Add(Hazard.SlowGetAfterRefusedPut);
         return run.Summary(get.IsOk ? [] : [new Violation(Rule.Available, $"{get}")]);
 
         Operation Send(Verb verb) => run.Await(run.Workload.SendAsync(client, isStrict: true, new Operation(verb, key)));

@@ -1,4 +1,3 @@
-using Dynamo.Core.Calls;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -34,14 +33,6 @@ internal sealed class RegisterLiveness(SimCluster cluster, Workload workload, Or
         return _found;
     }
 
-    /// <summary>Whether full disks refused the put, and the get failed only once its coordinator's time was up.</summary>
-    public static bool IsTimeoutAfterRefusedPut(Operation put, Operation get)
-    {
-        var isRefused = put.Ending == Ending.NoEffect && $"{put}".Contains("there is a full disk", StringComparison.Ordinal);
-        var timeForNode = CallRoute.TimeForNode(LongTimeout, now: TimeSpan.Zero);
-        return isRefused && !get.IsOk && get.End - get.Start >= timeForNode.TotalSeconds;
-    }
-
     private async Task ReadAndDeleteBesidePutAsync(Key key)
     {
         await SendAsync(_patient, Verb.Get, key);
@@ -54,9 +45,8 @@ internal sealed class RegisterLiveness(SimCluster cluster, Workload workload, Or
 
     private async Task ClaimAndReadAsync(Key key)
     {
-        var put = await SendAsync(_patient, Verb.PutIfAbsent, key);
-        var get = await SendAsync(_patient, Verb.Get, key);
-        if (IsTimeoutAfterRefusedPut(put, get)) cluster.Hazards.Add(Known.Hazard.SlowGetAfterRefusedPut);
+        await SendAsync(_patient, Verb.PutIfAbsent, key);
+        await SendAsync(_patient, Verb.Get, key);
     }
 
     private async Task<Operation> SendAsync(IEndpoint endpoint, Verb verb, Key key)
