@@ -15,6 +15,7 @@ internal sealed class AkkaLines(NodeLoggers loggers, Akka.Event.LogLevel minLeve
 
     public void Log(LogEvent log)
     {
+        if (RemotingLines.IsSendAfterShutdown(log)) return;
         var (text, level, cause) = ($"{log.Message}", LevelOf(log), log.Cause);
         if (LogSources.IsRemoting(log.LogSource) && RemotingLines.IsPeersDoing(cause))
         {

@@ -23,4 +23,11 @@ internal static partial class NodeLog
 
     [LoggerMessage(6, LogLevel.Warning, "{Words}")]
     public static partial void IsWarned(this ILogger logger, string words);
+
+    [LoggerMessage(8, LogLevel.Warning,
+        "node {Node} waits for its disk before it stops: a commit has run for {Seconds} s. Killing the process is no worse than a crash")]
+    public static partial void AwaitsCommit(this ILogger logger, NodeId node, long seconds);
+
+    [LoggerMessage(9, LogLevel.Warning, "node {Node} waits for its actors to end and its store to close before it stops")]
+    public static partial void AwaitsEnd(this ILogger logger, NodeId node);
 }

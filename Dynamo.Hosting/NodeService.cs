@@ -21,6 +21,7 @@ internal sealed class NodeService(
     IServiceProvider services, IHostApplicationLifetime lifetime, RunningNode running, NodeLoggers loggers)
     : IHostedService, IDisposable, IAsyncDisposable
 {
+    private static readonly TimeSpan SlowEndInterval = TimeSpan.FromSeconds(30);
     private readonly NodeConfig _config = running.Config;
 
     // How the node starts and ends, for which dynamo-host prints lines of its own.
@@ -56,8 +57,7 @@ internal sealed class NodeService(
         if (running.System is not { } system || _node is null) return;
         if (CoordinatedShutdown.Get(system).ShutdownReason is null)
             await new StopSequence(system, _node, _config.Settings.Request.Timeout, cancellationToken).RunAsync();
-        await CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
-        await CloseAsync();
+        await ReportSlowEndAsync(_engine, Task.Run(() => EndAsync(system), CancellationToken.None));
         if (running.Failed is { } failed) _logger.HasFailed(failed.Words);
         else if (running.Gone is { } gone) _logger.IsGone(gone.Words);
         else _logger.HasStopped(_config.Settings.Node.Id);
@@ -112,6 +112,25 @@ internal sealed class NodeService(
         running.Engine = _engine!.Name;
         services.GetRequiredService<ActorRegistry>().Register<DynamoNodeKey>(_node);
         system.WhenTerminated.ContinueWith(_ => lifetime.StopApplication(), TaskScheduler.Default);
+    }
+
+    private async Task EndAsync(ActorSystem system)
+    {
+        await CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
+        await CloseAsync();
+    }
+
+    // A call to a disk cannot be cancelled, and the store cannot close under it.
+    private async Task ReportSlowEndAsync(IStorageEngine? engine, Task end)
+    {
+        var (node, pause) = (_config.Settings.Node.Id, _config.Settings.Request.Timeout);
+        while (await Task.WhenAny(end, Task.Delay(pause)) != end)
+        {
+            if (engine?.CommitAge is { Ticks: > 0 } age) _warnings.AwaitsCommit(node, (long)age.TotalSeconds);
+            else _warnings.AwaitsEnd(node);
+            pause = SlowEndInterval;
+        }
+        await end;
     }
 
     private async Task CloseAsync()

@@ -1,5 +1,6 @@
 using System.Runtime.Serialization;
 using Akka.Event;
+using Akka.Remote;
 using Akka.Remote.Transport;
 
 namespace Dynamo.Hosting;
@@ -22,6 +23,13 @@ internal sealed class RemotingLines(LogLevel least)
 
     /// <summary>A peer that breaks the protocol, or is gone, is no fault of this node, and the frames of its stack would tell the operator nothing.</summary>
     public static bool IsPeersDoing(Exception? cause) => cause is null or SerializationException || cause.GetType().Assembly == typeof(AkkaProtocolException).Assembly;
+
+    /// <summary>
+    /// Akka.Remote ends before the receptionist does, which may still refuse a request. Akka.Remote logs such a message as an
+    /// error, although it is only lost, like any other to a stopping node.
+    /// </summary>
+    public static bool IsSendAfterShutdown(LogEvent log) =>
+        log.Cause is RemoteTransportException && typeof(RemoteActorRef).IsAssignableFrom(log.LogClass);
 
     /// <summary>The event's text with the reason, and without the frames that Akka.Remote puts into many of its texts, in the brackets at their end.</summary>
     public static string TextOf(string message, Exception? cause)

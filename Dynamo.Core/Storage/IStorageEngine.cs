@@ -96,6 +96,9 @@ public interface IStorageEngine : IDisposable
     /// <summary>The expected duration of the running commit; zero if none runs. Cheap.</summary>
     TimeSpan CommitDelay => TimeSpan.Zero;
 
+    /// <summary>How long the running commit has taken so far; zero if none runs. Cheap.</summary>
+    TimeSpan CommitAge => TimeSpan.Zero;
+
     /// <summary>As last measured; cheap.</summary>
     DiskSpace Space => DiskSpace.Unlimited;
 

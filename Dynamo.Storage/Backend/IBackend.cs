@@ -77,6 +77,9 @@ internal interface IBackend : IRowReader
     /// <inheritdoc cref="IStorageEngine.CommitDelay"/>
     TimeSpan CommitDelay => TimeSpan.Zero;
 
+    /// <inheritdoc cref="IStorageEngine.CommitAge"/>
+    TimeSpan CommitAge => TimeSpan.Zero;
+
     /// <inheritdoc cref="IStorageEngine.HasSlowReads"/>
     bool HasSlowReads => false;
 

@@ -28,6 +28,12 @@ internal sealed class CommitTimer
         lock (_lock) return _beganMs is { } beganMs ? Math.Max(nowMs - beganMs, _durationsMs.Last) : 0;
     }
 
+    /// <returns>0 while no commit runs.</returns>
+    public long AgeMs(long nowMs)
+    {
+        lock (_lock) return nowMs - _beganMs ?? 0;
+    }
+
     /// <returns>The duration, if the running commit is stuck or the last two were slow; otherwise null.</returns>
     public long? SlowCommitMs(long nowMs)
     {

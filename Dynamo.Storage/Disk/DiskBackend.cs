@@ -45,6 +45,8 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
 
     public TimeSpan CommitDelay => TimeSpan.FromMilliseconds(_commits.ExpectedMs(Environment.TickCount64));
 
+    public TimeSpan CommitAge => TimeSpan.FromMilliseconds(_commits.AgeMs(Environment.TickCount64));
+
     public bool HasCheapSeeks => options.HasCheapSeeks;
 
     public bool HasSlowReads => _reads.IsSlow;

@@ -77,6 +77,8 @@ public class ReplicaStore : IStorageEngine
 
     public TimeSpan CommitDelay => _backend.CommitDelay;
 
+    public TimeSpan CommitAge => _backend.CommitAge;
+
     public DiskSpace Space => _backend.Space;
 
     public long LastCommit => _writer.State.Commits;

@@ -1,6 +1,3 @@
-using System.Diagnostics;
-using Dynamo.Tests.Support;
-
 namespace Dynamo.Cluster.Tests;
 
 /// <summary>
@@ -44,10 +41,7 @@ internal sealed class OwnClock
     }
 
     /// <summary>Why no process can have its own clock on this machine; null: it can.</summary>
-    public static string? WhyNot { get; } =
-        !OperatingSystem.IsLinux() ? "needs Linux (LD_PRELOAD) to set the clock of one process ahead"
-        : Installed.Find("cc") is null ? "needs a C compiler, cc, to set the clock of one process ahead"
-        : null;
+    public static string? WhyNot { get; } = PreloadedLibrary.WhyNot("set the clock of one process ahead");
 
     /// <summary>The environment variables of the process.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; }
@@ -56,12 +50,7 @@ internal sealed class OwnClock
     /// <param name="folder">For the library and the lead.</param>
     public static async Task<OwnClock> InAsync(string folder)
     {
-        var (source, library) = (Path.Combine(folder, "clock.c"), Path.Combine(folder, "clock.so"));
-        await File.WriteAllTextAsync(source, Source);
-        using var compiler = Process.Start(new ProcessStartInfo("cc", ["-shared", "-fPIC", "-o", library, source]) { RedirectStandardError = true })!;
-        var errors = await compiler.StandardError.ReadToEndAsync();
-        await compiler.WaitForExitAsync();
-        Assert.True(compiler.ExitCode == 0, errors);
+        var library = await PreloadedLibrary.CompileAsync(folder, "clock", Source);
         var clock = new OwnClock(Path.Combine(folder, "clock-lead"), library);
         clock.Step(TimeSpan.Zero);
         return clock;

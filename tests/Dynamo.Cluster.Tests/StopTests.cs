@@ -23,6 +23,24 @@ public sealed class StopTests : IDisposable
         Assert.Matches("(?s)drain: done.*node n1 has stopped", outcome.Output);
     }
 
+    [SlowDiskFact]
+    public async Task A_node_whose_disk_hangs_says_what_its_stop_waits_for()
+    {
+        var disk = await SlowDisk.InAsync(_node.At(""), _node.DataDir);
+        _node.Variables = disk.Variables;
+        await _node.StartAsync();
+        await using var dynamo = await _node.ConnectAsync();
+        await dynamo.OverwriteAsync("cart", "apple"u8.ToArray());
+        disk.Delay(TimeSpan.FromHours(1));
+        Assert.False((await dynamo.TryOverwriteAsync("cart", "pear"u8.ToArray(), new(Timeout: TimeSpan.FromSeconds(1)))).IsDone);
+
+        Cli.Signal(_node.ProcessId, "TERM");
+
+        await _node.AwaitLineAsync("node n1 waits for its disk before it stops");
+        disk.Delay(TimeSpan.Zero);
+        Assert.Equal(0, (await _node.EndAsync()).Status);
+    }
+
     // Akka.Remote would dial the address of such a client, and wait for it.
     [Fact]
     public async Task A_node_on_the_stock_transport_tells_no_client_that_has_gone()

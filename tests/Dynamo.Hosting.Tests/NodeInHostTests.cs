@@ -55,6 +55,24 @@ public sealed class NodeInHostTests : IDisposable
     }
 
     [Fact]
+    public async Task A_message_that_is_sent_after_the_end_of_remoting_logs_no_error()
+    {
+        var lines = new Lines();
+        using var host = Build(services => services.AddLogging(log => log.AddProvider(lines)).AddDynamoNode(NodeConfig.Parse(Hocon(0))));
+        await host.StartAsync();
+        var system = (ExtendedActorSystem)host.Services.GetRequiredService<RunningNode>().System!;
+        var provider = (Akka.Remote.IRemoteActorRefProvider)system.Provider;
+        var peer = provider.ResolveActorRef($"akka.tcp://dynamo@127.0.0.1:{FreePort()}/user/peer");
+        await provider.Transport.Shutdown();
+
+        peer.Tell(StatusRequest.Instance);
+
+        await host.StopAsync();
+        Assert.Contains(lines.All, line => line.EndsWith("node n1 has stopped", StringComparison.Ordinal));
+        Assert.DoesNotContain(lines.All, line => line.Contains(" Error ", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task The_root_actor_is_in_the_registry()
     {
         using var host = Build(services => services.AddDynamoNode(NodeConfig.Parse(Hocon(0))));

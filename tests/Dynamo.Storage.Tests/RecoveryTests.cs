@@ -28,9 +28,9 @@ public sealed class RecoveryTests
         Assert.Equal((null, 4000), (timer.SlowCommitMs(500), timer.SlowCommitMs(4000)));
         timer.End(5000);
         Assert.Null(timer.SlowCommitMs(5000));
-        Assert.Equal(0, timer.ExpectedMs(5000));
+        Assert.Equal((0, 0), (timer.ExpectedMs(5000), timer.AgeMs(5000)));
         timer.Begin(5000);
-        Assert.Equal(5000, timer.ExpectedMs(5001));
+        Assert.Equal((5000, 1), (timer.ExpectedMs(5001), timer.AgeMs(5001)));
         timer.End(6500);
         Assert.Equal((1500, null), (timer.SlowCommitMs(7000), timer.SlowCommitMs(70_000)));
         timer.Begin(7000);
