@@ -445,6 +445,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         string?[] warnings =
         [
             .. _warnings, .. _siblingWarnings.All, .. _gauges.Links.Warnings, _engine.Warning, _storeDamage.Warning,
+            HungDisks.WarningOf(_self.Id, _engine.CommitAge, _settings.Request.Timeout),
             StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfMoves(_last?.View),
             StatusWarnings.OfRefills(_last is null ? null : Copies(_last.View)), StatusWarnings.OfLosses(_losses.UpToN),
             StatusWarnings.OfSetAside(_self.Id, _engine.SetAside, _last?.View.State, hasLosses: !_losses.UpToN.IsEmpty),

@@ -22,7 +22,8 @@ internal sealed class NodeGauges : IDisposable
     {
         Show("dynamo.store.keys", "{key}", "Keys in the node's store, including tombstones.", () => engine.Figures.Keys);
         Show("dynamo.store.size", "By", "Bytes of keys and records in the node's store.", () => engine.Figures.Bytes);
-        Show("dynamo.store.refusing", "{store}", "1 while the store rejects writes (full or failing disk), otherwise 0.", now => now.Status.StoreFailure.Length > 0 ? 1 : 0);
+        Show("dynamo.store.refusing", "{store}", "1 while the store takes no writes (full, failing or hung disk), otherwise 0.",
+            now => now.Status.StoreFailure.Length > 0 || HungDisks.IsReported(now.Status.Node, now.Status.Warnings) ? 1 : 0);
         Show("dynamo.store.tombstones", "{key}", "Deleted keys that wait to be reaped.", () => engine.Tombstones);
         Show("dynamo.store.disk_used", "By", "Size of the store's files.", () => engine.Disk.UsedBytes);
         Show("dynamo.store.disk_free", "By", "Free space on the store's disk.", () => engine.Disk.FreeBytes);

@@ -100,8 +100,12 @@ public sealed partial class DynamoAdmin
             if (status.IsDraining) return ReplicaHealth.Absent("is drained");
             if (running.Values.FirstOrDefault(peer => peer.Unreachable.Contains(status.Node)) is { } doubter)
                 return ReplicaHealth.Absent($"is unreachable from {doubter.Node}");
-            return await GapsAsync(directory.State, status, timeout, cancellation).ConfigureAwait(false) is { } gaps
-                ? new ReplicaHealth(null, status.StoreFailure.Length > 0, gaps) : ReplicaHealth.Absent("is down");
+            if (await GapsAsync(directory.State, status, timeout, cancellation).ConfigureAwait(false) is not { } gaps)
+                return ReplicaHealth.Absent("is down");
+            return new ReplicaHealth(null, status.StoreFailure.Length > 0, gaps)
+            {
+                HasHungDisk = HungDisks.IsReported(status.Node, status.Warnings),
+            };
         }
     }
 

@@ -11,6 +11,11 @@ namespace Dynamo.Core.Replicas;
 /// <param name="WhyAbsent">Follows the member's name, as in "is down"; null: the member serves.</param>
 internal sealed record ReplicaHealth(string? WhyAbsent, bool RefusesWrites, StoreGaps Gaps)
 {
+    /// <summary>See <see cref="HungDisks"/>.</summary>
+    public bool HasHungDisk { get; init; }
+
+    public string? WhyNotWrite => RefusesWrites ? "refuses writes" : HasHungDisk ? "has a disk that hangs" : null;
+
     public static ReplicaHealth Absent(string why) => new(why, RefusesWrites: false, StoreGaps.None);
 }
 
@@ -76,7 +81,7 @@ internal sealed class StopRule(ClusterState state, BucketOptions defaults, IRead
         if (Math.Min(Math.Max(reads, writes), others.Length + stopping.Length - 1) > others.Length)
             return [$"{string.Join(" and ", stopping)} hold replicas of the same partition"];
         return Incomplete(others, reads, partition)
-            .Concat(Lacking(others, writes, health => health.RefusesWrites ? "refuses writes" : null));
+            .Concat(Lacking(others, writes, health => health.WhyNotWrite));
     }
 
     private IEnumerable<string> Incomplete(ImmutableArray<NodeId> others, int needed, int partition)

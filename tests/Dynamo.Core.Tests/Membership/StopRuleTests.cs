@@ -14,6 +14,8 @@ public sealed class StopRuleTests
     [InlineData(2, 2, false, "up down", "n3 is down")]
     [InlineData(2, 2, false, "refilling up", "n2 is refilling")]
     [InlineData(2, 2, false, "full refilling", "n2 refuses writes; n3 is refilling")]
+    [InlineData(2, 2, false, "hung up", "n2 has a disk that hangs")]
+    [InlineData(2, 1, false, "hung up", "")] // It still serves gets.
     [InlineData(1, 1, false, "up down", "")]
     [InlineData(3, 3, false, "up up up down", "")]
     [InlineData(3, 1, false, "up up", "")] // Waiting cannot help a quorum that needs every replica.
@@ -47,7 +49,10 @@ public sealed class StopRuleTests
         var members = others.Split(' ', StringSplitOptions.RemoveEmptyEntries).Index().ToDictionary(
             other => new NodeId($"n{other.Index + 2}"),
             other => other.Item == "down" ? ReplicaHealth.Absent("is down")
-                : new(null, other.Item == "full", other.Item == "refilling" ? StoreGaps.OfNewStore : StoreGaps.None));
+                : new(null, other.Item == "full", other.Item == "refilling" ? StoreGaps.OfNewStore : StoreGaps.None)
+                {
+                    HasHungDisk = other.Item == "hung",
+                });
         var ring = RingVersion.Founding(new HashRing(1, [[new NodeId("n1"), .. members.Keys]]));
         return new StopRule(ClusterState.Empty.With(ring), BucketOptions.Default with { Quorum = new(members.Count + 1, r, w) }, members);
     }
