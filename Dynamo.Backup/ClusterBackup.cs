@@ -7,6 +7,7 @@ using Dynamo.Client.Admin;
 using Dynamo.Core.Access;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Indexes;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Replicas;
@@ -71,31 +72,67 @@ public sealed class ClusterBackup(
         var cluster = await admin.DirectoryAsync(contact, timeout, cancellation);
         if (cluster.State.Ring.Serving.IsNone)
             throw new BackupException($"no backup was made: node {cluster.Node} has no ring yet");
-        var site = await admin.Nodes.SiteAsync(contact, timeout, cancellation);
+        // A rolling restart costs at most one retake for each node.
+        var (node, retakesLeft) = (contact, cluster.State.Holders.Count());
+        PartStore? parts = null;
+        while (true)
+        {
+            var site = await SiteOfAsync(node, cluster);
+            parts ??= await PartStore.OfAsync(
+                target, TrustsParts, cancellation, cluster.ClusterName, HasNewFormat(cluster),
+                IndexBucket.AllOf(site.Links, [cluster.ClusterName, .. OtherSitesOf(cluster, site)]));
+            try
+            {
+                return await SaveAsync(node, cluster, site, parts, mayRetake: retakesLeft-- > 0);
+            }
+            // All snapshots are taken again: an old one may hold a value whose tombstone a new one has reaped.
+            catch (SnapshotsLostException)
+            {
+                progress?.Report(new BackupProgress("starting again, because nodes have restarted", 0, 0));
+                var tracker = TrackerOf(node, cluster);
+                cluster = await tracker.RefreshAsync();
+                node = tracker.Contact;
+            }
+        }
+    }
+
+    private static string[] OtherSitesOf(ClusterDirectory cluster, SiteCompleteness site) =>
+    [
+        .. site.Links.Datacenters.Keys.Union(FormerNames.Of(cluster.State)).Except([cluster.ClusterName])
+            .Order(StringComparer.Ordinal),
+    ];
+
+    private ClusterTracker TrackerOf(NodeAddress node, ClusterDirectory cluster) =>
+        new(admin.Nodes, node, cluster, "Run the backup again", timeout, cancellation);
+
+    private async Task<SiteCompleteness> SiteOfAsync(NodeAddress node, ClusterDirectory cluster)
+    {
+        var site = await admin.Nodes.SiteAsync(node, timeout, cancellation);
         var needsAll = !isPartial && !HasNewFormat(cluster);
         if (site.WhySeeding is { } seeding && (site.IsSeeding || needsAll))
             throw new BackupException($"no backup was made: {seeding}. Wait, or back up another data centre");
         if (site.WhyLost is { } lost && needsAll) throw new BackupException($"no backup was made: {lost}, or use --partial");
+        return site;
+    }
+
+    /// <summary>Saves one set of snapshots.</summary>
+    /// <exception cref="SnapshotsLostException">Only if <paramref name="mayRetake"/>.</exception>
+    private async Task<(BackupReport Report, string? Failure)> SaveAsync(
+        NodeAddress node, ClusterDirectory cluster, SiteCompleteness site, PartStore parts, bool mayRetake)
+    {
         var siteLack = site.WhySeeding ?? site.WhyLost;
-        string[] otherSites =
-        [
-            .. site.Links.Datacenters.Keys.Union(FormerNames.Of(cluster.State)).Except([cluster.ClusterName])
-                .Order(StringComparer.Ordinal),
-        ];
-        var indexBuckets = IndexBucket.AllOf(site.Links, [cluster.ClusterName, .. otherSites]);
-        var parts = await PartStore.OfAsync(
-            target, TrustsParts, cancellation, cluster.ClusterName, HasNewFormat(cluster), indexBuckets);
+        var otherSites = OtherSitesOf(cluster, site);
         var (began, startedAt) = (TimeProvider.System.GetUtcNow(), admin.Nodes.Now);
         using var stores = new ClusterStores(admin.Nodes, cluster, timeout, cancellation);
 
         progress?.Report(new BackupProgress("reading hints", 0, 0));
         var hintParts = new HintParts(stores, parts, cancellation);
         var hints = await hintParts.SaveAsync();
-        var copies = await TakeSnapshotsAsync(stores);
+        var copies = await TakeSnapshotsAsync(node, stores, mayRetake);
         var spread = admin.Nodes.Now - startedAt;
         var partitions = new PartitionParts(stores, copies, parts, progress, cancellation);
         var saved = await partitions.SaveAsync();
-        CheckCoverage(stores);
+        await CheckCoverageAsync(stores, mayRetake);
 
         var doubts = Shortfall.DoubtsOf(stores, siteLack);
         var isInDoubt = doubts.Length > 0 && !isPartial;
@@ -156,13 +193,12 @@ public sealed class ClusterBackup(
         return false;
     }
 
-    private async Task<IReadOnlyList<StoreCopy>> TakeSnapshotsAsync(ClusterStores stores)
+    private async Task<IReadOnlyList<StoreCopy>> TakeSnapshotsAsync(NodeAddress node, ClusterStores stores, bool mayRetake)
     {
         await stores.AskAllAsync(store => store.TakeSnapshotAsync(stores.Ring.PartitionCount, stores.Cluster.State.Level));
-        CheckCoverage(stores);
+        await CheckCoverageAsync(stores, mayRetake);
         // What a node has handed over to a newcomer by now is with that one only.
-        var now = await new ClusterTracker(admin.Nodes, contact, stores.Cluster, "Run the backup again", timeout, cancellation)
-            .RefreshAsync();
+        var now = await TrackerOf(node, stores.Cluster).RefreshAsync();
         if (Coverage.Holders(now.State).Except(Coverage.Holders(stores.Cluster.State)).ToArray() is [var newcomer, ..])
             throw new BackupException($"node {newcomer} joined as the backup started: run it again");
         var shares = new ConcurrentDictionary<NodeId, double>();
@@ -171,13 +207,15 @@ public sealed class ClusterBackup(
             shares[store.Node] = share;
             progress?.Report(new BackupProgress("waiting for the nodes' snapshots", shares.Values.Min(), 0));
         }));
-        CheckCoverage(stores);
+        await CheckCoverageAsync(stores, mayRetake);
         return copies;
     }
 
-    // The formats before 0.8.0 cannot keep a restore from taking an incomplete backup by default.
-    private void CheckCoverage(ClusterStores stores)
+    private async Task CheckCoverageAsync(ClusterStores stores, bool mayRetake)
     {
+        if (mayRetake && stores.Coverage.Uncovered.Any() && await stores.HasLostNodeRestartedAsync())
+            throw new SnapshotsLostException();
+        // The formats before 0.8.0 cannot keep a restore from taking an incomplete backup by default.
         if (isPartial || (HasNewFormat(stores.Cluster) && stores.IsAnyLeft)) return;
         if (Shortfall.CauseOf(stores) is { } cause) throw new BackupException($"no backup was made: {cause} {Advice}");
     }

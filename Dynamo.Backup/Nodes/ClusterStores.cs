@@ -13,6 +13,7 @@ internal sealed class ClusterStores : IDisposable
 {
     private readonly StoreReader[] _stores;
     private readonly Task<NodeId[]> _down;
+    private readonly Func<TimeSpan> _age;
     // Nodes remove a snapshot that nobody asks for in ten minutes, and one node may be read for longer than that.
     private static readonly TimeSpan KeepEvery = TimeSpan.FromMinutes(1);
     private readonly ConcurrentDictionary<NodeId, string> _lost = [];
@@ -24,6 +25,8 @@ internal sealed class ClusterStores : IDisposable
     public ClusterStores(NodeQuestions nodes, ClusterDirectory cluster, TimeSpan timeout, CancellationToken cancellation)
     {
         Cluster = cluster;
+        var madeAt = nodes.Now;
+        _age = () => nodes.Now - madeAt;
         _down = nodes.DownAsync(cluster, timeout, cancellation);
         var backup = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
         _stores = [.. cluster.State.Holders.Select(node => new StoreReader(nodes, node, backup, timeout, cancellation))];
@@ -45,6 +48,13 @@ internal sealed class ClusterStores : IDisposable
     public bool IsAnyLeft => _stores.Any(store => !IsLost(store.Node));
 
     public bool IsLost(NodeId node) => _lost.ContainsKey(node);
+
+    /// <summary>Whether a lost node has started since this object was made, and serves again.</summary>
+    public async Task<bool> HasLostNodeRestartedAsync()
+    {
+        var statuses = await Task.WhenAll(_stores.Where(store => IsLost(store.Node)).Select(store => store.TryStatusAsync()));
+        return statuses.Any(status => status is { RingEpoch: > 0 } && status.Uptime <= _age());
+    }
 
     /// <summary>Waits for a store's snapshot, and enters the node's account of it into <see cref="Coverage"/>.</summary>
     public async Task<StoreCopy> CopyOfAsync(StoreReader store, Action<double> progress)

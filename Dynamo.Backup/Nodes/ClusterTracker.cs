@@ -13,6 +13,15 @@ internal sealed class ClusterTracker(
     private readonly Lock _gate = new();
     private (NodeAddress Contact, ClusterDirectory Directory) _latest = (contact, first with { StateHash = 0 });
 
+    /// <summary>The node that responded last.</summary>
+    public NodeAddress Contact
+    {
+        get
+        {
+            lock (_gate) return _latest.Contact;
+        }
+    }
+
     /// <returns>The same object as before if nothing has changed.</returns>
     /// <exception cref="BackupException">No member responds.</exception>
     public async Task<ClusterDirectory> RefreshAsync()

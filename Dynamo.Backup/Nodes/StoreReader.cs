@@ -57,6 +57,10 @@ internal sealed class StoreReader(NodeQuestions nodes, Member node, ulong backup
         return (await AskAsync<SnapshotCoverage>(NodePaths.Snapshots, new CoverageQuery(backup))).Coverage;
     }
 
+    /// <returns>Null: the node did not respond.</returns>
+    public Task<Client.Admin.NodeStatus?> TryStatusAsync() =>
+        NodeQuestions.MaybeAsync(() => nodes.StatusOfAsync(MemberInfo.Of(node), timeout, cancellation));
+
     public IAsyncEnumerable<BackupPage> PartitionAsync(int partition) => PagesAsync(at => new SnapshotRecordsRequest(backup, partition, at));
 
     /// <summary>Shows the node that its snapshot is still needed.</summary>
