@@ -17,8 +17,13 @@ internal sealed class CleanStop(StopStep step, IActorRef node, Placement owners)
 {
     private ClusterView View => owners.View;
 
-    public async Task<HandoffResult> RunAsync() =>
-        await CheckStoreAsync() ?? await PushAsync() ?? await CheckRingAsync() ?? await MarkAsync() ?? HandoffResult.Done;
+    public async Task<HandoffResult> RunAsync()
+    {
+        var failure = await CheckStoreAsync() ?? await PushAsync();
+        if (failure is { Ending: HandoffEnding.TimedOut }) return failure;
+        // A change of the ring also makes pushes fail, so it is named first.
+        return await CheckRingAsync() ?? failure ?? await MarkAsync();
+    }
 
     private async Task<HandoffResult?> CheckStoreAsync() =>
         await step.TryAskAsync<Leftovers>(step.OwnActor(View, NodePaths.Scanner), new FindLeftovers(owners)) switch
@@ -56,10 +61,10 @@ internal sealed class CleanStop(StopStep step, IActorRef node, Placement owners)
         return CleanStops.WhyOutdated(owners, progress.Owners) is { } reason ? HandoffResult.Failed(reason) : null;
     }
 
-    private async Task<HandoffResult?> MarkAsync()
+    private async Task<HandoffResult> MarkAsync()
     {
         var mark = CleanStops.MarkOf(View.State.Members[View.Self]);
         var isKnown = await step.AnnounceAsync(View, state => state.With(mark), state => CleanStops.HasMark(state, mark));
-        return isKnown ? null : HandoffResult.TimedOut("some peers did not confirm its end");
+        return isKnown ? HandoffResult.Done : HandoffResult.TimedOut("some peers did not confirm its end");
     }
 }

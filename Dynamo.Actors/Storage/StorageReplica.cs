@@ -72,6 +72,13 @@ internal sealed class StorageReplica : UntypedActor
         switch (message)
         {
             case StoreRequest request when _fence.Blocks(request, Sender): break;
+            // Fallbacks acknowledge the writes that this node refuses, so it abstains from reads like a refilling replica.
+            case ReadBatch reads when RefusesWrites:
+                Sender.Tell(new ReadAnswers(ImmutableArray.CreateRange(reads.Items, _ => ReadAnswer.Failed)));
+                break;
+            case KeysRequest { AllowsStale: false } or ItemsRequest { AllowsStale: false } when RefusesWrites:
+                Sender.Tell(new AdminRefused($"node {_self} is stopping"));
+                break;
             case ReadBatch reads: Read(reads); break;
             case StepBatch steps when RefusesWrites || _fenced.Has(Sender): Sender.Tell(Votes.Abstaining(steps)); break;
             case StepBatch { Notify: not null } own when IsHungBeyond(own.Deadline): Sender.Tell(Votes.Abstaining(own)); break;

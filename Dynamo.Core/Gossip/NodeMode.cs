@@ -13,7 +13,7 @@ internal enum StopStage
     /// <summary>The node is drained for the rest of its life.</summary>
     Draining,
 
-    /// <summary>The node stores no more writes, so that its peers can get all its records.</summary>
+    /// <summary>The node stores no more writes, so that its peers can get all its records. No read quorum counts it.</summary>
     HandingOff,
 }
 

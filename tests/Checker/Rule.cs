@@ -45,6 +45,7 @@ public enum Rule
     RecoveryHolds,
     NotOutvoted,
     SafeStops,
+    StoppingNodesAbstain,
     RecoveryPoint,
     AwaitedWrites,
     SeededReads,

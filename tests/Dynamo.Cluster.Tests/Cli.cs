@@ -32,7 +32,7 @@ public sealed class Cli : IDisposable
     public string Program { get; set; } = Programs.Cli;
 
     /// <summary>Environment variables of the commands.</summary>
-    public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
+    public IReadOnlyDictionary<string, string> Variables { get; set; } = new Dictionary<string, string>();
 
     public Task<Outcome> RunAsync(params string[] arguments) => RunAsync(Start(arguments));
 

@@ -51,14 +51,19 @@ internal sealed class RestartLoad : IAsyncDisposable
         return Waiting.UntilAsync(() => Task.FromResult(Requests >= enough), limit);
     }
 
+    /// <param name="stops">During these, every get must see its caller's put, although its quorum is sloppy.</param>
     /// <returns>The failed requests and the broken promises.</returns>
-    public async Task<string[]> FinishAsync()
+    public async Task<string[]> FinishAsync(IReadOnlyList<(double Start, double End)> stops)
     {
         _workload.IsOver = true;
         await _running;
         return
         [
             .. _workload.History.Operations.Where(operation => !operation.IsOk).Select(operation => $"failed: {operation}"),
+            .. from get in _workload.History.Operations
+               where get is { Verb: Verb.Get, IsOk: true, Shown.Count: 0 }
+                   && stops.Any(stop => get.End >= stop.Start && get.Start <= stop.End)
+               select $"missed its put during a stop: {get}",
             .. HistoryChecker.Check(_workload.History).Select(violation => $"{violation}"),
         ];
     }
@@ -85,8 +90,10 @@ internal sealed class RestartLoad : IAsyncDisposable
         {
             var key = _workload.FreshKey(bucket);
             if (!await SucceedsAsync(new Operation(create, key))) return;
-            var get = new Operation(Verb.Get, key);
-            if (!await SucceedsAsync(get)) return;
+            // At once, while the slow disk still lacks the put. Its turn is taken afterwards.
+            var get = await _workload.SendAsync(endpoint, isStrict: false, new Operation(Verb.Get, key));
+            await turns.WaitForNextTickAsync();
+            if (!get.IsOk || get.Shown.Count == 0) return;
             await SucceedsAsync(new Operation(replace, key) { Basis = get, Saw = get.Shown });
         }
 

@@ -7,15 +7,17 @@ using Xunit.Abstractions;
 namespace Dynamo.Cluster.Tests;
 
 /// <summary>
-/// The rolling restart of docs/operate/restarts.md, behind that page's HAProxy. All timeouts are the defaults, so no other
+/// The rolling restart of docs/operate/restarts.md, behind that page's HAProxy. With a fourth node, a fallback takes the writes
+/// that a stopping node refuses, and one slow disk stores them late. All timeouts are the defaults, so no other
 /// test runs beside it. DYNAMO_RESTART_RATE sets the requests a second, and DYNAMO_RESTART_FROM the folder of the programs
 /// that the cluster starts on, which makes the first round an upgrade.
 /// </summary>
 [Collection(nameof(Alone))]
 public sealed partial class RollingRestartTests(ITestOutputHelper output) : IDisposable
 {
-    private const int Nodes = 3, Rounds = 3, IdleClients = 12;
+    private const int Nodes = 4, Rounds = 3, IdleClients = 12;
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(40);
     private readonly Cli _dynamo = new();
     private readonly int _port = Cli.FreePorts(Nodes);
     private readonly int _balancerPort = Cli.FreePorts(1);
@@ -24,9 +26,12 @@ public sealed partial class RollingRestartTests(ITestOutputHelper output) : IDis
     public void Dispose() => _dynamo.Dispose();
 
     [HAProxyFact]
-    public async Task Three_rolling_restarts_fail_no_request()
+    public async Task Three_rolling_restarts_fail_no_request_and_hide_no_put()
     {
+        var disk = await SlowDisk.InAsync(_dynamo.Folder, Path.Combine(_dynamo.Folder, ".dynamo", "data", "n3"));
+        _dynamo.Variables = disk.Variables;
         await StartClusterAsync();
+        disk.Delay(SlowSync);
         using var balancer = _dynamo.Start(["-db", "-q", "-f", WriteBalancerConfig()], HAProxyFactAttribute.Program);
         var options = new DynamoClientOptions { Contacts = [.. Enumerable.Range(_port, Nodes).Select(p => new NodeAddress("127.0.0.1", p))] };
         var clients = new List<DynamoClient>();
@@ -37,13 +42,11 @@ public sealed partial class RollingRestartTests(ITestOutputHelper output) : IDis
             await using var load = new RestartLoad(clients[0], clients[1..], _balancerPort, rate);
             await load.GoesOnAsync(Limit);
 
-            for (var stop = 0; stop < Rounds * Nodes; stop++)
-            {
-                await RestartAsync(stop % Nodes, text => output.WriteLine($"{load.Now:0.0} s: {text}"));
-            }
+            var stops = new List<(double Start, double End)>();
+            for (var stop = 0; stop < Rounds * Nodes; stop++) stops.Add(await RestartAsync(stop % Nodes, load));
             await load.GoesOnAsync(Limit);
 
-            var faults = await load.FinishAsync();
+            var faults = await load.FinishAsync(stops);
             output.WriteLine($"{load.Requests} requests in {load.Now:0} s, {faults.Length} faults");
             Assert.True(faults.Length == 0, string.Join('\n', faults.Take(50)));
         }
@@ -68,16 +71,19 @@ public sealed partial class RollingRestartTests(ITestOutputHelper output) : IDis
         _dynamo.Program = Programs.Cli;
     }
 
-    private async Task RestartAsync(int node, Action<string> note)
+    /// <returns>The times of the signal and of the end of the process.</returns>
+    private async Task<(double Start, double End)> RestartAsync(int node, RestartLoad load)
     {
         await AddDelayAsync(node);
         await DoneAsync("admin", "can-stop", $"n{node + 1}", "--wait", "1m", "--lease", "10m", "--timeout", "30s");
         var process = _dynamo.Processes()[node];
-        note($"n{node + 1} gets SIGTERM");
+        var start = load.Now;
         Cli.Signal(process, "TERM");
         await Waiting.UntilAsync(() => Task.FromResult(!IsRunning(process)), Limit);
-        note($"n{node + 1} has ended");
+        var end = load.Now;
+        output.WriteLine($"n{node + 1} gets SIGTERM at {start:0.0} s, and ends at {end:0.0} s");
         await DoneAsync("up", "--detach");
+        return (start, end);
     }
 
     // Nobody may have reaped the process yet.
@@ -99,7 +105,7 @@ public sealed partial class RollingRestartTests(ITestOutputHelper output) : IDis
 
     private string WriteBalancerConfig()
     {
-        var config = TutorialTests.Blocks(_page, "haproxy").Single()
+        var config = $"{TutorialTests.Blocks(_page, "haproxy").Single().TrimEnd()}\n  server n4 n4.example.org:8100\n"
             .Replace("bind :8100", $"bind 127.0.0.1:{_balancerPort}", StringComparison.Ordinal);
         config = Server().Replace(config, server => $"127.0.0.1:{_port + 1000 + int.Parse(server.Groups[1].Value) - 1}");
         var file = Path.Combine(_dynamo.Folder, "haproxy.cfg");
@@ -119,7 +125,7 @@ public sealed partial class RollingRestartTests(ITestOutputHelper output) : IDis
 
 public sealed class HAProxyFactAttribute : FactAttribute
 {
-    public HAProxyFactAttribute() => Skip ??= Program is null ? "haproxy is not installed" : null;
+    public HAProxyFactAttribute() => Skip ??= Program is null ? "haproxy is not installed" : SlowDisk.WhyNot;
 
     public static string? Program => Installed.Find("haproxy");
 }

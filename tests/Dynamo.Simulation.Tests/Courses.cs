@@ -61,6 +61,9 @@ internal static class Courses
         ["BucketsShareOneLimit"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodCoordinators),
         ["StopsUnannounced"] = new(Rule.Available, StopCourses.Options, StopCourses.StopBesideDeadMember),
         ["ClientsNotTold"] = new(Rule.Available, new(Nodes: 3), StopCourses.PutFromIdleClient),
+        ["StoppingNodesVote"] = new(Rule.StoppingNodesAbstain, RestartCourses.FourNodes, RestartCourses.ReadDuringHandoff),
+        ["HungDisksNotReported"] = new(Rule.SafeStops, new(Nodes: 3), RestartCourses.StopBesideHungDisk),
+        ["SnapshotsNotRetaken"] = new(Rule.BackupEnds, new(Nodes: 3), RestartCourses.RestartDuringBackup),
         ["WalksEndEarly"] = new(Rule.RecoveryPoint, HandoffCourses.Options, HandoffCourses.StopWithSoleCopy),
         ["ComparisonsSkipTheQueue"] = new(Rule.StrictQuorums, HungDiskCourses.Options, HungDiskCourses.LoseDiskBesideSlowCoordinator),
         ["FoundingsShareCalls"] = new(

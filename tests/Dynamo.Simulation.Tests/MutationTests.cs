@@ -77,6 +77,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.NothingDestroyed, "disasters+DiscardsForced" },
         { Rule.SafeStops, "restarts+StopLeasesNotKept" },
         { Rule.SafeStops, "restarts+GapsNotReported" },
+        { Rule.StoppingNodesAbstain, "restarts+StoppingNodesVote" },
         { Rule.Convergence, "changes-ring+TablesDiffer" },
         { Rule.Convergence, "refills+TreesAgree" },
         { Rule.Convergence, "linked+SitesCompareNothing" },

@@ -91,7 +91,7 @@ public static class Simulation
     /// <summary>The result of a run, with its violations divided into known and new faults.</summary>
     internal static SimulationRun Summary(SimWorld world, History history, IEnumerable<Violation> violations)
     {
-        var byFault = violations.Concat(world.WrongRefusals)
+        var byFault = violations.Concat(world.WrongRefusals).Concat(world.VotesInHandoffs.Take(1))
             .ToLookup(found => KnownFaults.NameOf(found, world), found => $"{found}");
         string[] faults = [.. byFault[null], .. world.Crashes.Take(3).Select(crash => $"an actor crashed {crash}")];
         return Summary(world, history, faults) with

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using Dynamo.Actors.Membership;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -32,6 +34,25 @@ public sealed class StorageReplicaTests : Akka.TestKit.Xunit2.TestKit
         var answers = ExpectMsg<ReadAnswers>(Given.Long).Answers;
         Assert.Equal([Apple, VersionSet.Empty, null, Pear], answers.Select(a => a.Set));
         Assert.Equal(VersionCodec.Digest(A, Apple), answers[2].Digest);
+    }
+
+    [Fact]
+    public void During_its_handoff_a_replica_serves_only_the_reads_that_no_quorum_counts()
+    {
+        Write(A, Apple);
+        CurrentMode.Of(Sys).On(ModeEvent.HandOffBegan);
+        var listing = new KeysRequest(KeyRange.All.First, KeyRange.All.Last, null, StorageKey.DefaultBucket, default, Max: 10);
+
+        _replica.Tell(new ReadBatch([new ReadItem(A, null, false), new ReadItem(B, Given.N2, true)]), TestActor);
+        Assert.Equal([true, true], ExpectMsg<ReadAnswers>(Given.Long).Answers.Select(answer => answer.IsFailed));
+        _replica.Tell(listing, TestActor);
+        Assert.Equal("node n1 is stopping", ExpectMsg<AdminRefused>(Given.Long).Reason);
+
+        _replica.Tell(listing with { AllowsStale = true }, TestActor);
+        Assert.Single(ExpectMsg<KeysPage>(Given.Long).Page.Keys);
+        _replica.Tell(new SliceRequest(A, null, null), TestActor);
+        Assert.Equal(Apple, ExpectMsg<SetSlice>(Given.Long).Set);
+        Assert.True(_engine.Gaps.IsEmpty);
     }
 
     [Fact]

@@ -17,7 +17,10 @@ public sealed class RollingRestart(SimCluster cluster, Workload workload)
     private readonly DynamoAdmin _admin = cluster.Admin("restarter");
     private readonly HashSet<SimNode> _stopping = [];
 
-    /// <summary>Each stop that left a partition with fewer than R primaries that run and have no gap, or a key without a copy.</summary>
+    /// <summary>
+    /// Each stop that left a partition with fewer than R primaries that run and have no gap, or with fewer than W whose disks
+    /// do not hang, or a key without a copy.
+    /// </summary>
     public List<Violation> UnsafeStops { get; } = [];
 
     public Task RunAsync() => Task.WhenAll(
@@ -56,6 +59,12 @@ public sealed class RollingRestart(SimCluster cluster, Workload workload)
             where others.Length < quorum.N
                 && others.Except(_stopping).Count(other => !other.Engine!.Gaps.Overlaps(range.First, range.Last)) < quorum.R
             select new Violation(Rule.SafeStops, $"{node.Id} may stop, and leaves too few replicas of token {range.First}")).Take(1));
+        UnsafeStops.AddRange((
+            from range in oracle.Partitions.Select(oracle.RangeOf)
+            let others = oracle.Primaries(range, quorum.N).Except([node]).ToArray()
+            let hung = others.Count(other => other.Disk.CommitAge > other.RequestTimeout)
+            where others.Length < quorum.N && hung > 0 && others.Length - hung < quorum.W
+            select new Violation(Rule.SafeStops, $"{node.Id} may stop, and leaves too few disks for token {range.First}")).Take(1));
         UnsafeStops.AddRange((
             from put in workload.History.Operations
             where put is { Verb: Verb.Put, IsOk: true, Quorum.N: 1, Primaries: 1, Key.Bucket: Workload.Plain }

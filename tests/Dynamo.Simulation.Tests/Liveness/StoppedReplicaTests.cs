@@ -3,6 +3,7 @@ using Akka.Actor.Dsl;
 using Akka.Event;
 using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Membership;
+using Dynamo.Actors.Node;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Ring;
@@ -88,18 +89,68 @@ public sealed class StoppedReplicaTests
     public void A_handoff_that_runs_out_of_time_leaves_no_mark_and_says_so() => OwnThread.Run(() =>
     {
         using var run = new ScriptedRun(Scenario.Usual, HandoffCourses.Options);
-        var (node, warnings) = (run.Nodes[0], new List<string>());
-        var listener = node.Process.System!.ActorOf(actor => actor.Receive<Warning>((line, _) => warnings.Add($"{line.Message}")));
-        node.Process.System!.EventStream.SetLogLevel(LogLevel.WarningLevel);
-        node.Process.System.EventStream.Subscribe(listener, typeof(Warning));
+        var (node, log) = (run.Nodes[0], StopLogOf(run.Nodes[0]));
         HandoffCourses.Store(run, node, StorageKey.Of("k"));
         run.Nodes[1].Disk.Stall = TimeSpan.FromSeconds(20);
 
         run.Cluster.Finish(SimCluster.RunStopSequenceAsync(node));
 
         Assert.False(HandoffCourses.IsMarked(run, node));
-        Assert.Contains(warnings, line => line.StartsWith("the handoff did not end within 3 s", StringComparison.Ordinal));
+        Assert.StartsWith("the handoff did not end within 3 s", Assert.Single(log), StringComparison.Ordinal);
+        Assert.Contains("because node n2 did not get all records", log[0], StringComparison.Ordinal);
     });
+
+    [Fact]
+    public void A_node_that_stops_beside_a_dead_member_skips_the_handoff_and_serves_to_its_end() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        run.Kill(run.Nodes[2]);
+        var log = StopLogOf(run.Nodes[0]);
+
+        var result = run.Await(SimCluster.RunStopSequenceAsync(run.Nodes[0]));
+        run.Put(new Key(Workload.Plain, "k"));
+
+        Assert.Equal(HandoffResult.Skipped("node n3 is down"), result);
+        Assert.Equal(["the handoff was skipped, because node n3 is down"], log);
+        Assert.True(run.Send(new Operation(Verb.Get, new Key(Workload.Plain, "k")))[0].IsOk);
+    });
+
+    [Fact]
+    public void A_handoff_behind_a_hung_commit_names_the_disk() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        run.Nodes[0].Disk.IsHung = true;
+        run.Put(new Key(Workload.Plain, "k"));
+
+        var result = run.Await(SimCluster.RunStopSequenceAsync(run.Nodes[0]));
+
+        Assert.Equal(HandoffResult.TimedOut("this node's disk did not finish its commits"), result);
+    });
+
+    [Fact]
+    public void A_handoff_during_which_the_ring_is_doubled_fails_cleanly() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 4));
+        var (node, admin, timeout) = (run.Nodes[0], run.Cluster.Admin("splitter"), TimeSpan.FromSeconds(5));
+        run.Cluster.Finish(admin.SplitAsync(run.Nodes[1].Address, timeout));
+        var plan = run.Await(admin.PlanAsync(run.Nodes[1].Address, timeout));
+        node.Disk.Stall = TimeSpan.FromSeconds(3);
+        _ = node.Engine!.SetMetaAsync("slow", [1]);
+        node.Disk.Stall = TimeSpan.Zero;
+        var stop = SimCluster.RunStopSequenceAsync(node);
+        Assert.True(run.Cluster.World.RunUntil(() => CurrentMode.Of(node.Process.System!).Value.RefusesWrites, timeout));
+
+        _ = admin.CommitAsync(run.Nodes[1].Address, plan, timeout);
+
+        Assert.Equal(HandoffResult.Failed("the ring has changed"), run.Await(stop));
+        Assert.False(HandoffCourses.IsMarked(run, node));
+        Assert.Empty(run.Cluster.World.Crashes);
+    });
+
+    [Fact]
+    public void A_get_misses_its_put_if_a_stopping_node_votes() => Assert.Contains(
+        Courses.ByMutation["StoppingNodesVote"].Run(Scenario.Named("usual+StoppingNodesVote")),
+        violation => violation.Rule == Rule.ReadsSeeWrites);
 
     [Fact]
     public void The_directories_of_the_peers_name_a_node_that_has_given_notice() => OwnThread.Run(() =>
@@ -193,6 +244,18 @@ public sealed class StoppedReplicaTests
 
         Assert.Empty(StopCourses.RaceThroughEachNode(run));
     });
+
+    private static List<string> StopLogOf(SimNode node)
+    {
+        var (system, lines) = (node.Process.System!, new List<string>());
+        var listener = system.ActorOf(actor => actor.Receive<LogEvent>((line, _) =>
+        {
+            if (line.LogSource.StartsWith("stop", StringComparison.Ordinal)) lines.Add($"{line.Message}");
+        }));
+        system.EventStream.SetLogLevel(LogLevel.InfoLevel);
+        system.EventStream.Subscribe(listener, typeof(LogEvent));
+        return lines;
+    }
 
     private static void Tell(SimNode node, string actor, object message) =>
         node.Process.System!.ActorSelection(node.Root.Path / actor).Tell(message, ActorRefs.NoSender);

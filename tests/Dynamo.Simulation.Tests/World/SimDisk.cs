@@ -91,7 +91,9 @@ public sealed class SimDisk(Random random, TimeSpan maxCopyAge) : IBackend, ICom
         set => _hungSince = value ? _hungSince ?? _now() : null;
     }
 
-    public TimeSpan CommitDelay => (_now() - _hungSince) ?? TimeSpan.Zero;
+    public TimeSpan CommitAge => (_now() - _hungSince) ?? TimeSpan.Zero;
+
+    public TimeSpan CommitDelay => CommitAge;
 
     /// <summary>Every write fails. Half of them reach the log all the same, and show when it is next recovered.</summary>
     public bool IsFull { get; set; }

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 
@@ -26,6 +27,11 @@ internal sealed class SimDispatcher : MessageDispatcher
         _life = process.Life;
         Id = "sim";
         Throughput = 5;
+    }
+
+    public override void Dispatch(ActorCell cell, Envelope envelope)
+    {
+        if (HandoffWatcher.Watch(_process, cell, envelope) is { } watched) base.Dispatch(cell, watched);
     }
 
     // ActorSystem.Create blocks on tasks until remoting has started: until then each turn runs inside the Tell that queues it.

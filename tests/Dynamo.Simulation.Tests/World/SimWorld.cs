@@ -76,6 +76,9 @@ public sealed class SimWorld
     public IEnumerable<Violation> WrongRefusals => HasStrayDisks
         ? [] : RefusedHistories.Take(1).Select(text => new Violation(Rule.RecoveryHolds, $"no disk is stray, but {text}"));
 
+    /// <summary>See <see cref="HandoffWatcher"/>.</summary>
+    public List<Violation> VotesInHandoffs { get; } = [];
+
     /// <summary>Transports ignore commands to renew connections.</summary>
     public bool KeepsLinks { get; init; }
 

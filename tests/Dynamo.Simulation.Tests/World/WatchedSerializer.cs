@@ -62,6 +62,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSer
         (WireMutation.GapsNotReported, GapsReport report) => report with { Gaps = StoreGaps.None },
         (WireMutation.StopLeasesNotKept, StopLeaseRequest { Lease: { DurationMs: > 0 } lease }) =>
             new StopLeaseRequest(lease with { DurationMs = 1 }),
+        (WireMutation.HungDisksNotReported, NodeStatus status) => status with { Warnings = [] },
+        (WireMutation.SnapshotsNotRetaken, NodeStatus status) => status with { UptimeMs = int.MaxValue },
         (WireMutation.GapsOverstated, GapsReport report) => report with { Gaps = StoreGaps.OfNewStore.OpenAll() },
         (WireMutation.StaleNotMarked, ClientReplies replies) =>
             replies with { Replies = [.. replies.Replies.Select(reply => reply with { MayBeStale = false })] },

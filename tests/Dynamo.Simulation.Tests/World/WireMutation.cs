@@ -370,6 +370,15 @@ public enum WireMutation
     /// <summary>A stopping node's hint does not reach its clients.</summary>
     ClientsNotTold,
 
+    /// <summary>A node that refuses writes during its handoff still serves gets, listings and queries.</summary>
+    StoppingNodesVote,
+
+    /// <summary>A node's status does not say that its disk hangs.</summary>
+    HungDisksNotReported,
+
+    /// <summary>A node's status hides its restart, so a backup never takes its snapshots again.</summary>
+    SnapshotsNotRetaken,
+
     /// <summary>An exchange walks only the first eight partitions that differ, and finds the others equal.</summary>
     WalksEndEarly,
 
