@@ -19,8 +19,7 @@ internal static class PlanFates
         var ring = now.Ring;
         if (ring.Epoch < plan.Target.Epoch) return IsRestaged(planned, now) ? PlanFate.Dropped : PlanFate.Pending;
         var hasEffects = ring.To.PartitionCount >= plan.Target.PartitionCount && planned.Staged.All(IsApplied)
-            // Only a clear makes a plan with the greatest id.
-            && !(ring.Epoch == plan.Target.Epoch && ring.PlanId == ulong.MaxValue);
+            && !(ring.Epoch == plan.Target.Epoch && IsOfClear(ring));
         if (!hasEffects) return PlanFate.Dropped;
         var isDone = plan.NeedsFollowUp
             ? ring.IsSettled && !Overtaking.NeedsFollowUp(now) : ring.IsSettled || ring.Epoch > plan.Target.Epoch;
@@ -32,6 +31,19 @@ internal static class PlanFates
             : !ring.To.Nodes.Contains(staged.Key) || ring.Standings.GetValueOrDefault(staged.Key) == MemberStatus.Leaving;
     }
 
+    /// <summary>For an operator who did not make the plan: it is done once nothing moves or waits.</summary>
+    /// <param name="first">The state in which the wait began.</param>
+    /// <param name="now">May come from a node that knows less.</param>
+    public static PlanFate OfCurrent(ClusterState first, ClusterState now)
+    {
+        var known = first.Merge(now);
+        var ring = known.Ring;
+        if (!ring.IsSettled || WaitingPlan.Of(known) is not null || Overtaking.NeedsFollowUp(known)) return PlanFate.Pending;
+        var isSamePlan = ring.IsSamePlan(first.Ring);
+        var wasCleared = isSamePlan ? WaitingPlan.Of(first) is not null : IsOfClear(ring);
+        return wasCleared ? PlanFate.Dropped : PlanFate.Done;
+    }
+
     /// <summary>Whether a ring is the plan's, or a later one with the members that the plan has left.</summary>
     public static bool HasWon(RingPlan plan, RingVersion ring)
     {
@@ -39,6 +51,9 @@ internal static class PlanFates
         var members = ring.Standings.Where(member => member.Value == MemberStatus.Up).Select(member => member.Key);
         return ring.To.PartitionCount >= plan.Target.PartitionCount && members.SequenceEqual(plan.Claimants.Select(node => node.Id));
     }
+
+    // Only a clear makes a plan with the greatest id.
+    private static bool IsOfClear(RingVersion ring) => ring.PlanId == ulong.MaxValue;
 
     // A node that has yet to hear of the plan's own changes has only older ones.
     private static bool IsRestaged(ClusterState planned, ClusterState now) =>

@@ -41,6 +41,29 @@ public sealed class MembershipTests : IDisposable
     }
 
     [Fact]
+    public async Task Transfers_waits_for_a_plan_that_another_command_has_committed()
+    {
+        var port = Cli.FreePorts(2);
+        await DoneAsync("up", "--nodes", "1", "--detach", "--port", $"{port}", "--set", "dynamo.ring.partitions=8");
+        await using (var dynamo = await Cli.ConnectAsync($"127.0.0.1:{port}"))
+        {
+            for (var i = 0; i < 200; i++) await dynamo.PutAsync($"key:{i}", new byte[20_000], DynamoContext.None);
+        }
+        await DoneAsync("up", "--add", "1");
+        await DoneAsync("admin", "join", $"127.0.0.1:{port + 1}");
+        await DoneAsync("admin", "rate", "64KiB");
+        await DoneAsync("admin", "commit");
+
+        var wait = DoneAsync("admin", "transfers", "--wait", "--json");
+        AssertRefused(await _dynamo.RunAsync("admin", "commit", "--wait"), 2, "'dynamo admin transfers --wait'");
+        AssertRefused(await _dynamo.RunAsync("admin", "transfers", "--wait", "--watch"), 2, "cannot be combined");
+        Assert.False(wait.IsCompleted);
+        await DoneAsync("admin", "rate", "64MiB");
+
+        Assert.Contains("\"epoch\":2,\"settled\":true", await wait, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Nodes_join_are_replaced_and_leave_and_nothing_acknowledged_is_lost()
     {
         var port = Cli.FreePorts(5);

@@ -1,8 +1,12 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
+using Dynamo.Cli.Shared;
 using Dynamo.Client.Admin;
 using Dynamo.Client.Documents;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Commands.Admin;
@@ -15,8 +19,11 @@ internal static class TransfersCommand
     public static Command Create()
     {
         var watch = Watch.Option();
-        return AdminCall.Make(new Command("transfers", "Shows partitions in transfer: source, target, amount, rate, and what each waits for.") { watch }, call =>
+        var wait = CommandLine.Flag("--wait", "First wait until the committed plan has ended. Exits 3 if it is cleared.");
+        return AdminCall.Make(new Command("transfers", "Shows partitions in transfer: source, target, amount, rate, and what each waits for.") { watch, wait }, call =>
         {
+            if (call.Get(wait))
+                return call.Get(watch) is null ? WaitAsync(call) : throw new UsageException("--wait cannot be combined with --watch");
             var (forecast, clock) = (new TransferForecast(), Stopwatch.StartNew());
             return Watch.RunAsync(call.Get(watch), call.Cancellation, async () =>
             {
@@ -30,6 +37,25 @@ internal static class TransfersCommand
                 }
             });
         });
+    }
+
+    private static async Task<int> WaitAsync(AdminCall call)
+    {
+        var (_, first) = await call.FindAsync();
+        if (first.Ring.PartitionCount == 0) throw new FailedException($"node {first.Node} has no ring yet");
+        var (fate, ring, nodes) = await new ClusterPoll(call, first).UntilAsync(
+            PollAsync, poll => poll.Fate != PlanFate.Pending, TimeSpan.MaxValue);
+        if (fate == PlanFate.Dropped) throw new FailedException("the plan was cleared, or dropped by a later change: see 'dynamo admin status'");
+        if (call.IsJson) PrintJson(ring, nodes, toGo: null);
+        else PrintTable(ring, nodes, toGo: null);
+        return ExitCodes.Done;
+
+        async Task<(PlanFate Fate, RingInfo Ring, IReadOnlyList<NodeTransfers> Nodes)> PollAsync(NodeAddress contact, ClusterInfo now)
+        {
+            var current = PlanFates.OfCurrent(first.Directory.State, now.Directory.State);
+            if (current != PlanFate.Done) return (current, now.Ring, []);
+            return (current, now.Ring, await call.Admin.TransfersAsync(contact, call.Timeout, call.Cancellation));
+        }
     }
 
     // Transfers that progress come before those that wait.

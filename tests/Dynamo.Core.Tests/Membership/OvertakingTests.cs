@@ -36,15 +36,34 @@ public sealed class OvertakingTests
             }
             state = Settled(state);
             Assert.Equal(plan.NeedsFollowUp ? PlanFate.Pending : PlanFate.Done, PlanFates.Of(plan, planned, state));
+            Assert.Equal(PlanFates.Of(plan, planned, state), PlanFates.OfCurrent(planned, state));
             if (random.Next(2) == 0) state = Staging.Stage(state, nodes[2], ChangeKind.Leave, null);
             var forgotten = state.Staged.Select(change => change.Key).ToArray();
             state = Settled(Rebalancing.Apply(new ClusterView(state.Ring.To.Nodes.Min(), state, []), Defaults));
             Assert.Equal(forgotten, state.Staged.Select(change => change.Key));
             Assert.Equal(PlanFate.Done, PlanFates.Of(plan, planned, state));
+            Assert.Equal(PlanFate.Done, PlanFates.OfCurrent(planned, state));
             Assert.True(PlanFates.HasWon(plan, state.Ring));
             Assert.All(Claim.Quotas(Partitions, plan.Claimants, state.MaxReplicas(Defaults)), quota =>
                 Assert.InRange(state.Ring.To.PartitionsOwnedBy(quota.Key), quota.Value.Min, quota.Value.Max));
         });
+
+    [Fact]
+    public void A_wait_for_the_current_plan_outlasts_a_contact_that_knows_less_and_notices_a_clear()
+    {
+        var (self, before) = (new NodeId("n0"), Settled(Joining(founders: 4, joiners: 1)));
+        var staged = Staging.Stage(before, new("n3"), ChangeKind.Leave, null);
+        var waiting = WaitingPlan.Order(staged, Plan(staged), self);
+        var moving = Plan(staged).Commit(waiting, self, _ => true);
+
+        Assert.Equal(PlanFate.Done, PlanFates.OfCurrent(staged, staged));
+        Assert.Equal(PlanFate.Pending, PlanFates.OfCurrent(waiting, before));
+        Assert.Equal(PlanFate.Pending, PlanFates.OfCurrent(waiting, moving));
+        Assert.Equal(PlanFate.Pending, PlanFates.OfCurrent(moving, before));
+        Assert.Equal(PlanFate.Done, PlanFates.OfCurrent(waiting, Settled(moving)));
+        Assert.Equal(PlanFate.Dropped, PlanFates.OfCurrent(waiting, Staging.Clear(new ClusterView(self, waiting, []))));
+        Assert.Equal(PlanFate.Dropped, PlanFates.OfCurrent(waiting, waiting.Stage(new("n2"), ChangeKind.ForceRemove)));
+    }
 
     [Fact]
     public void The_removal_of_a_dead_joiner_moves_nothing()
