@@ -42,7 +42,7 @@ internal sealed class StopStep(ActorSystem system, TimeSpan duration, Cancellati
         ClusterView view, Func<ClusterState, ClusterState> change, Func<ClusterState, bool> hasChange)
     {
         var gossiper = NodePaths.GossiperAt(system, OwnAddress(view));
-        if (await TryAskAsync<ChangeState>(gossiper, new ChangeState(change), PollTimeout) is null) return false;
+        if (await TryAskAsync<ChangeState>(gossiper, new ChangeState(change)) is null) return false;
         Member[] unaware = [.. StopNotices.Recipients(view)];
         Array.ForEach(unaware, GossipWith);
         await PauseAsync(FirstPause);

@@ -13,7 +13,8 @@ internal sealed class ClusterStores : IDisposable
 {
     private readonly StoreReader[] _stores;
     private readonly Task<NodeId[]> _down;
-    private readonly Func<TimeSpan> _age;
+    private readonly NodeQuestions _nodes;
+    private readonly TimeSpan _restartsCountFrom;
     // Nodes remove a snapshot that nobody asks for in ten minutes, and one node may be read for longer than that.
     private static readonly TimeSpan KeepEvery = TimeSpan.FromMinutes(1);
     private readonly ConcurrentDictionary<NodeId, string> _lost = [];
@@ -25,8 +26,9 @@ internal sealed class ClusterStores : IDisposable
     public ClusterStores(NodeQuestions nodes, ClusterDirectory cluster, TimeSpan timeout, CancellationToken cancellation)
     {
         Cluster = cluster;
-        var madeAt = nodes.Now;
-        _age = () => nodes.Now - madeAt;
+        _nodes = nodes;
+        // A node that has only just started may still count as down.
+        _restartsCountFrom = nodes.Now - timeout;
         _down = nodes.DownAsync(cluster, timeout, cancellation);
         var backup = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
         _stores = [.. cluster.State.Holders.Select(node => new StoreReader(nodes, node, backup, timeout, cancellation))];
@@ -49,11 +51,11 @@ internal sealed class ClusterStores : IDisposable
 
     public bool IsLost(NodeId node) => _lost.ContainsKey(node);
 
-    /// <summary>Whether a lost node has started since this object was made, and serves again.</summary>
+    /// <summary>Whether a lost node has restarted meanwhile, and serves again.</summary>
     public async Task<bool> HasLostNodeRestartedAsync()
     {
         var statuses = await Task.WhenAll(_stores.Where(store => IsLost(store.Node)).Select(store => store.TryStatusAsync()));
-        return statuses.Any(status => status is { RingEpoch: > 0 } && status.Uptime <= _age());
+        return statuses.Any(status => status is { RingEpoch: > 0 } && _nodes.Now - status.Uptime >= _restartsCountFrom);
     }
 
     /// <summary>Waits for a store's snapshot, and enters the node's account of it into <see cref="Coverage"/>.</summary>
