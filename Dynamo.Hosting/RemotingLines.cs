@@ -29,7 +29,7 @@ internal sealed class RemotingLines(LogLevel least)
     /// error, although it is only lost, like any other to a stopping node.
     /// </summary>
     public static bool IsSendAfterShutdown(LogEvent log) =>
-        log.Cause is RemoteTransportException && typeof(RemoteActorRef).IsAssignableFrom(log.LogClass);
+        log is { Cause: RemoteTransportException, Message: "swallowing exception during message send" };
 
     /// <summary>The event's text with the reason, and without the frames that Akka.Remote puts into many of its texts, in the brackets at their end.</summary>
     public static string TextOf(string message, Exception? cause)
