@@ -18,7 +18,11 @@ internal static class PreloadedLibrary
     {
         var (source, library) = (Path.Combine(folder, $"{name}.c"), Path.Combine(folder, $"{name}.so"));
         await File.WriteAllTextAsync(source, code);
-        var command = new ProcessStartInfo("cc", ["-shared", "-fPIC", "-o", library, source]) { RedirectStandardError = true };
+        var command = new ProcessStartInfo("cc", ["-shared", "-fPIC", "-o", library, source])
+        {
+            RedirectStandardError = true,
+            UseShellExecute = false,
+        };
         using var compiler = Process.Start(command)!;
         var errors = await compiler.StandardError.ReadToEndAsync();
         await compiler.WaitForExitAsync();
