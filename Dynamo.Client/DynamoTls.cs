@@ -11,6 +11,12 @@ public sealed record DynamoTls(string Certificate, string Password = "", string 
     /// <summary>PEM file with the private key; empty: the file <see cref="Certificate"/> has the key.</summary>
     public string Key { get; init; } = "";
 
+    /// <summary>
+    /// PEM file with revocation lists, by which the client refuses revoked nodes. Lists of CAs that it does not trust are
+    /// skipped. Empty: none.
+    /// </summary>
+    public string Revoked { get; init; } = "";
+
     /// <summary>Does not show the password.</summary>
     public override string ToString() => $"TLS with {Certificate}";
 
@@ -23,6 +29,8 @@ public sealed record DynamoTls(string Certificate, string Password = "", string 
           ssl {
             certificate { path = {{Quoted(Certificate)}}, key = {{Quoted(Key)}}, password = {{Quoted(Password)}} }
             authorities = {{Quoted(Authorities)}}
+            revoked = {{Quoted(Revoked)}}
+            skip-untrusted-lists = {{(Revoked.Length > 0 ? "on" : "off")}}
           }
         }
         """);

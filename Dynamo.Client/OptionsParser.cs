@@ -29,6 +29,7 @@ internal static class OptionsParser
             ["Tls:Key"] = (o, text) => o with { Tls = (o.Tls ?? NoTls) with { Key = text } },
             ["Tls:Password"] = (o, text) => o with { Tls = (o.Tls ?? NoTls) with { Password = text } },
             ["Tls:Authorities"] = (o, text) => o with { Tls = (o.Tls ?? NoTls) with { Authorities = text } },
+            ["Tls:Revoked"] = (o, text) => o with { Tls = (o.Tls ?? NoTls) with { Revoked = text } },
         };
 
     public static DynamoClientOptions Parse(string? connectionString)

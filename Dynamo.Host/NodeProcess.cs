@@ -3,6 +3,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Hosting;
 using Dynamo.Http;
+using Dynamo.Remoting;
 using Dynamo.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -21,10 +22,18 @@ internal static class NodeProcess
     {
         var config = await LoadAsync(file, reusesName, reason => Console.Error.WriteLine($"dynamo-host: {reason}"));
         if (config is null) return ExitCodes.BadConfiguration;
+        var tls = config.ReadTlsFiles();
+        // A start only warns of this, because the node may be serving HTTP, or peers may have other settings.
+        if (tls is not null && NodeCertificate.FaultOf(tls) is { } fault)
+        {
+            await Console.Error.WriteLineAsync($"dynamo-host: {file}: {NodeConfig.Tcp}.{fault}");
+            return ExitCodes.BadConfiguration;
+        }
+        var usage = tls is null ? null : NodeCertificate.UsageWarningOf(tls.Own());
         // Only a warning, because a configuration may be checked on another machine.
         var missed = StorageEngines.WhyStoreIsMissed(config.Settings.Storage);
         var loopback = await BindWarnings.OfLoopbackNameAsync(config.Akka);
-        foreach (var warning in config.Warnings.Append(missed).Append(loopback).OfType<string>())
+        foreach (var warning in config.Warnings.Append(missed).Append(loopback).Append(usage).OfType<string>())
             await Console.Error.WriteLineAsync($"dynamo-host: warning: {warning}");
         var summary = $"node {config.Settings.Node.Id} of cluster {config.Settings.Cluster.Name} at {config.Contact}";
         foreach (var line in printsSettings ? config.Describe() : [summary]) await Console.Out.WriteLineAsync(line);

@@ -79,11 +79,15 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
 
     /// <summary>Reads the files that the settings of the transport name, as the start will.</summary>
     /// <exception cref="ConfigurationException">One of them is missing or of no use.</exception>
-    public void CheckFiles()
+    public void CheckFiles() => ReadTlsFiles();
+
+    /// <inheritdoc cref="CheckFiles"/>
+    /// <returns>Null: TLS is off.</returns>
+    internal TlsSettings? ReadTlsFiles()
     {
         try
         {
-            SocketTransport.CheckFiles(Akka.GetConfig(Tcp));
+            return SocketTransport.ReadFiles(Akka.GetConfig(Tcp));
         }
         catch (ConfigurationException e)
         {

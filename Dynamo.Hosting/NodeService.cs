@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
+using Dynamo.Actors.Access;
 using Dynamo.Actors.Node;
 using Dynamo.Actors.Receptionist;
 using Dynamo.Actors.Telemetry;
@@ -88,6 +89,7 @@ internal sealed class NodeService(
         try
         {
             running.System = await starting;
+            foreach (var warning in CertificateWarnings.AtStart(running.System)) _warnings.IsWarned(warning);
         }
         catch when (refused is not null)
         {

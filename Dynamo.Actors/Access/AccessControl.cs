@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Dynamo.Core.Access;
@@ -27,6 +28,9 @@ internal sealed class AccessControl
 
     /// <summary>Whether each token has the role admin, by credential; null: the node asks for no tokens.</summary>
     public Func<ILookup<string, bool>>? Tokens { get; set; }
+
+    /// <summary>Null: the node serves no HTTPS.</summary>
+    public Func<SslStreamCertificateContext>? HttpsCertificate { get; set; }
 
     /// <summary>Endpoints add the callers, and coordinators the keys.</summary>
     public TopSketch Top { get; } = new();

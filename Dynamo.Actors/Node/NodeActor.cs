@@ -454,6 +454,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             StatusWarnings.OfPlan(_last?.View), _memoryWarning,
             .. _last is null ? [] : LinearizableSwitch.Warnings(_last.View.State),
             .. AccessWarnings.Of(Context.System, _last?.View.State, _settings.Cluster.Name),
+            .. CertificateWarnings.OfExpiry(Context.System),
         ];
         return new NodeStatus(
             _self.Id, ProductVersion.Text, Environment.ProcessId, (long)uptime.TotalMilliseconds, _engine.Name,

@@ -14,33 +14,33 @@ namespace Dynamo.Http.Access;
 /// <summary>The files that decide who comes in: the tokens, and the certificate of HTTPS. Both may be replaced while the node runs.</summary>
 internal sealed partial class Door
 {
-    private readonly ReloadedFile<SslStreamCertificateContext>? _certificate;
-
+    /// <param name="shared">The transport's certificate, if HTTPS has the same file. It is checked at each reload.</param>
     /// <exception cref="ConfigurationException">A file cannot be read.</exception>
-    public Door(HttpSettings http, ILogger<Door> logger)
+    public Door(HttpSettings http, ILogger<Door> logger, Func<SslStreamCertificateContext>? shared = null)
     {
         var tokens = Read(http.Tokens, "dynamo.http.tokens", logger, failed => new ReloadedFile<TokenList>(
             http.Tokens, file => TokenList.Parse(TokenList.LinesOf(file.ToText())), failed));
         Tokens = tokens is null ? null : () => tokens.Value;
         if (http is { Certificate: "", CertificateKey: not "" })
             throw new ConfigurationException("dynamo.http.certificate.key is set: also set dynamo.http.certificate.path");
-        _certificate = Read(http.Certificate, "dynamo.http.certificate", logger, failed => CertificateChain.Watch(
+        var certificate = Read(http.Certificate, "dynamo.http.certificate", logger, failed => CertificateChain.Watch(
             http.Certificate, http.CertificateKey,
             (file, key) => CertificateChain.Load(file, key, http.CertificatePassword), failed));
+        Certificate = certificate is null ? null : shared ?? (() => certificate.Value);
     }
 
     /// <summary>Null: nobody is asked for one.</summary>
     public Func<TokenList>? Tokens { get; }
 
     /// <summary>Null: the node serves plain HTTP.</summary>
-    public Func<SslStreamCertificateContext>? Certificate => _certificate is { } file ? () => file.Value : null;
+    public Func<SslStreamCertificateContext>? Certificate { get; }
 
     public void Open(ListenOptions listening)
     {
-        if (_certificate is not { } file) return;
+        if (Certificate is not { } certificate) return;
         listening.UseHttps(new TlsHandshakeCallbackOptions
         {
-            OnConnection = _ => new(new SslServerAuthenticationOptions { ServerCertificateContext = file.Value }),
+            OnConnection = _ => new(new SslServerAuthenticationOptions { ServerCertificateContext = certificate() }),
         });
     }
 

@@ -44,7 +44,9 @@ internal static class HttpApp
     {
         var budget = InFlightBudget.Of(system);
         var address = IPAddress.Parse(settings.Http.Hostname);
-        var door = new Door(settings.Http, loggers.CreateLogger<Door>());
+        var sharesFile = TransportCommands.SslOf(system)?.GetString("certificate.path", "") == settings.Http.Certificate;
+        var door = new Door(settings.Http, loggers.CreateLogger<Door>(), sharesFile ? CertificatesInUse.Of(system)?.Tls.Chain : null);
+        AccessControl.Of(system).HttpsCertificate = door.Certificate;
         if (door.Tokens is { } tokens) AccessControl.Of(system).Tokens = () => tokens().Admins;
         var memory = new MemoryGuard(budget, settings.Request.Timeout);
         // The default root is the working folder, which the node's user may be unable to reach.

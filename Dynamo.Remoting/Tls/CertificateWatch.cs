@@ -7,13 +7,17 @@ namespace Dynamo.Remoting;
 /// <param name="setting">The setting that names the certificate's file.</param>
 internal sealed class CertificateWatch(Func<SslStreamCertificateContext> served, string setting, Action<string> warn)
 {
-    private static readonly TimeSpan Notice = TimeSpan.FromDays(30);
+    public static readonly TimeSpan Notice = TimeSpan.FromDays(30);
 
     /// <summary>Negative once it has expired.</summary>
     public static TimeSpan LeftOf(X509Certificate2 certificate) => certificate.NotAfter.ToUniversalTime() - TimeProvider.System.GetUtcNow().UtcDateTime;
 
     /// <summary>The time until the first certificate of the chain expires.</summary>
     public static TimeSpan LeftOf(SslStreamCertificateContext chain) => LeftOf(FirstToExpire(chain));
+
+    /// <summary>"expires on" or "expired on", and the time.</summary>
+    public static string ExpiryOf(X509Certificate2 certificate) => FormattableString.Invariant(
+        $"{(LeftOf(certificate) < TimeSpan.Zero ? "expired" : "expires")} on {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC");
 
     /// <summary>Looks once a day.</summary>
     public async Task Run(CancellationToken stopping)
@@ -30,7 +34,7 @@ internal sealed class CertificateWatch(Func<SslStreamCertificateContext> served,
         }
     }
 
-    private static X509Certificate2 FirstToExpire(SslStreamCertificateContext chain) =>
+    public static X509Certificate2 FirstToExpire(SslStreamCertificateContext chain) =>
         chain.IntermediateCertificates.Prepend(chain.TargetCertificate).MinBy(certificate => certificate.NotAfter)!;
 
     private void Look()
@@ -39,7 +43,6 @@ internal sealed class CertificateWatch(Func<SslStreamCertificateContext> served,
         var first = FirstToExpire(chain);
         if (LeftOf(first) > Notice) return;
         var subject = ReferenceEquals(first, chain.TargetCertificate) ? "The certificate" : "An intermediate certificate";
-        warn($"{subject} of this node {(LeftOf(first) < TimeSpan.Zero ? "expired" : "expires")} on "
-            + $"{first.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC. Replace the file at {setting}; no restart is needed");
+        warn($"{subject} of this node {ExpiryOf(first)}. Replace the file at {setting}; no restart is needed");
     }
 }

@@ -9,9 +9,11 @@ namespace Dynamo.Remoting;
 /// <summary>The certificate that <c>ssl.certificate</c> names: a PKCS#12 or PEM file, which may be replaced while the node runs, or one of the machine's store.</summary>
 internal static class OwnCertificate
 {
+    /// <param name="checkReplacement">Gets the current certificate and the next one, and throws to keep the current one.</param>
     /// <returns>The certificate with its private key, as it is at that moment.</returns>
     /// <exception cref="ConfigurationException">There is no usable certificate.</exception>
-    public static Func<SslStreamCertificateContext> From(Config config, ILoggingAdapter log)
+    public static Func<SslStreamCertificateContext> From(
+        Config config, ILoggingAdapter log, Action<SslStreamCertificateContext, SslStreamCertificateContext> checkReplacement)
     {
         var path = config.GetString("certificate.path", "");
         var isChecked = !config.IsOn("suppress-validation");
@@ -25,9 +27,15 @@ internal static class OwnCertificate
             if (string.IsNullOrWhiteSpace(path)) throw new ConfigurationException("ssl.certificate.path is empty, must name a PKCS#12 or PEM file (enable-ssl is on)");
             var flags = config.GetStringList("certificate.flags", []).Aggregate(X509KeyStorageFlags.DefaultKeySet, (all, flag) => all | Flag(flag));
             var password = config.GetString("certificate.password", null);
+            SslStreamCertificateContext? current = null;
             var file = CertificateChain.Watch(
                 path, config.GetString("certificate.key", ""),
-                (content, key) => Usable(CertificateChain.Load(content, key, password, flags), isChecked),
+                (content, key) =>
+                {
+                    var next = Usable(CertificateChain.Load(content, key, password, flags), isChecked);
+                    if (current is not null) checkReplacement(current, next);
+                    return current = next;
+                },
                 e => log.Error("ssl.certificate was changed and cannot be used; keeping the previous one: {0}", e.Message));
             return () => file.Value;
         }
@@ -46,7 +54,7 @@ internal static class OwnCertificate
     {
         var own = chain.TargetCertificate;
         return isChecked && CertificateWatch.LeftOf(own) < TimeSpan.Zero
-            ? throw new CryptographicException($"it expired on {own.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC")
+            ? throw new CryptographicException($"it {CertificateWatch.ExpiryOf(own)}")
             : chain;
     }
 

@@ -21,15 +21,26 @@ internal sealed class RevocationList
     };
 
     private readonly Lock _asking = new();
-    private readonly ILookup<string, (CertificateRevocationListBuilder List, X509Certificate2? Signer)> _byIssuer;
+    private readonly ILookup<string, (CertificateRevocationListBuilder List, byte[] Signed)> _byIssuer;
+    private readonly bool _checksSigner;
 
-    private RevocationList(IEnumerable<byte[]> lists, X509Certificate2Collection? authorities) => _byIssuer = lists.ToLookup(
-        IssuerOf, list => (CertificateRevocationListBuilder.Load(list, out _), authorities is null ? null : SignerOf(list, authorities)),
-        StringComparer.OrdinalIgnoreCase);
+    private RevocationList(IEnumerable<byte[]> lists, bool checksSigner)
+    {
+        _byIssuer = lists.ToLookup(
+            IssuerOf, list => (CertificateRevocationListBuilder.Load(list, out _), list), StringComparer.OrdinalIgnoreCase);
+        _checksSigner = checksSigner;
+    }
 
     /// <param name="authorities">Each list must be signed by one of them; null: the file is trusted.</param>
     /// <exception cref="CryptographicException">There is no list, or one is malformed or a stranger's.</exception>
-    public static RevocationList Read(FileContent file, X509Certificate2Collection? authorities)
+    public static RevocationList Read(FileContent file, X509Certificate2Collection? authorities) =>
+        Read(file, authorities, checksSigner: authorities is not null);
+
+    /// <summary>Takes the lists of any CA. Each counts only for certificates whose issuer has signed it.</summary>
+    /// <exception cref="CryptographicException">There is no list, or one is malformed.</exception>
+    public static RevocationList ReadSkippingUntrusted(FileContent file) => Read(file, authorities: null, checksSigner: true);
+
+    private static RevocationList Read(FileContent file, X509Certificate2Collection? authorities, bool checksSigner)
     {
         try
         {
@@ -38,7 +49,7 @@ internal sealed class RevocationList
             if (authorities is not null && lists.Find(list => SignerOf(list, authorities) is null) is { } foreign)
                 throw new CryptographicException(
                     $"no authority of ssl.authorities has signed {file.Path} (the list of {IssuerOf(foreign)})");
-            return new RevocationList(lists, authorities);
+            return new RevocationList(lists, checksSigner);
         }
         catch (AsnContentException e)
         {
@@ -52,13 +63,12 @@ internal sealed class RevocationList
         lock (_asking)
         {
             // Serial numbers are unique only per issuer.
-            foreach (var (list, signer) in _byIssuer[certificate.IssuerName.Name])
+            foreach (var (list, signed) in _byIssuer[certificate.IssuerName.Name])
             {
-                if (signer is not null && issuer is not null && !Authorities.HaveSameKey(signer, issuer)) continue;
                 // The builder has no lookup other than removal.
                 if (!list.RemoveEntry(certificate.SerialNumberBytes.Span)) continue;
                 list.AddEntry(certificate);
-                return true;
+                if (!_checksSigner || issuer is null || MayBeSignedBy(signed, issuer)) return true;
             }
             return false;
         }
@@ -66,6 +76,19 @@ internal sealed class RevocationList
 
     /// <param name="signed">A list or a certificate. Both have the same outer structure.</param>
     public static bool IsSignedBy(byte[] signed, X509Certificate2 authority) => SignerOf(signed, [authority]) is not null;
+
+    /// <summary>Also true for an unsupported algorithm, such as SHA-1, so that no revocation is missed.</summary>
+    public static bool MayBeSignedBy(byte[] signed, X509Certificate2 authority)
+    {
+        try
+        {
+            return IsSignedBy(signed, authority);
+        }
+        catch (CryptographicException)
+        {
+            return true;
+        }
+    }
 
     // RFC 5280, section 5.1: TBSCertList begins with an optional version, the algorithm and the issuer.
     private static string IssuerOf(byte[] list)

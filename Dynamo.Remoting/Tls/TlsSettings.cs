@@ -57,14 +57,29 @@ internal sealed record TlsSettings(
         if (limited.FirstOrDefault(some => isSuppressed || roles?.ContainsKey(some.OnlyRole!) != true) is { } unenforced)
             throw new ConfigurationException($"ssl.{unenforced.Setting} needs require-mutual-authentication = on, use-roles = on, "
                 + $"suppress-validation = off, and the role {unenforced.OnlyRole} in ssl.roles");
-        var revoked = Reloaded(config, "revoked", log, file => RevocationList.Read(
-            file, authorities is null ? null : [.. limited.Prepend(authorities).SelectMany(some => some.File.Value)]));
-        return new TlsSettings(
-            OwnCertificate.From(config, log), new Trust(isSuppressed, authorities, revoked) { Limited = limited },
+        var revoked = Reloaded(config, "revoked", log, ReadRevoked);
+        TlsSettings? settings = null;
+        var own = OwnCertificate.From(config, log, (current, next) => NodeCertificate.CheckReplacement(settings!, current, next, log));
+        settings = new TlsSettings(
+            own, new Trust(isSuppressed, authorities, revoked) { Limited = limited },
             isMutual, config.IsOn("validate-certificate-hostname"), roles, Refusal.From(config), Custom: null);
+        return settings;
 
-        Authorities? Read(string setting, string? onlyRole) =>
-            Reloaded(config, setting, log, ReadAuthorities) is { } file ? new Authorities(setting, file, onlyRole) : null;
+        Authorities? Read(string setting, string? onlyRole)
+        {
+            // A start only warns of a missing root. A reload must not cut every connection for it.
+            var needsRoot = false;
+            var file = Reloaded(config, setting, log, content => ReadAuthorities(content, needsRoot));
+            needsRoot = !isSuppressed;
+            return file is null ? null : new Authorities(setting, file, onlyRole);
+        }
+
+        RevocationList ReadRevoked(FileContent file)
+        {
+            if (config.IsOn("skip-untrusted-lists")) return RevocationList.ReadSkippingUntrusted(file);
+            return RevocationList.Read(
+                file, authorities is null ? null : [.. limited.Prepend(authorities).SelectMany(some => some.File.Value)]);
+        }
     }
 
     /// <summary>Judges a peer's certificate.</summary>
@@ -79,7 +94,8 @@ internal sealed record TlsSettings(
             return false;
         }
         var reason = ofServer && ValidateHostname && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? "host name mismatch"
-            : WhyUntrusted(shown, chain, errors) ?? (Roles is null ? null : WhyNoRole(shown, ofServer));
+            : WhyUntrusted(shown, chain, errors) ?? (Roles is null ? null : WhyNoRole(shown, ofServer))
+                ?? (Trust.IsSuppressed ? null : KeyUsage.WhyNot(shown, MayBeNode(shown)));
         if (reason is not null) refused($"its certificate ({shown.Subject}) is refused: {reason}");
         return reason is null;
     };
@@ -92,10 +108,11 @@ internal sealed record TlsSettings(
         var unit = UnitOf(certificate);
         if (!unit.StartsWith(NodeOfSite, StringComparison.Ordinal)) return Roles.GetValueOrDefault(unit);
         // A node whose own certificate names no site restricts no other, so certificates can be replaced one by one.
-        var own = UnitOf(Own());
-        return Roles.GetValueOrDefault(
-            own != unit && own.StartsWith(NodeOfSite, StringComparison.Ordinal) ? Role.Link : "node");
+        return Roles.GetValueOrDefault(AreOfTwoSites(UnitOf(Own()), unit) ? Role.Link : "node");
     }
+
+    public static bool AreOfTwoSites(string unit, string other) => unit != other
+        && unit.StartsWith(NodeOfSite, StringComparison.Ordinal) && other.StartsWith(NodeOfSite, StringComparison.Ordinal);
 
     /// <summary>The roles that may send a message, in words.</summary>
     public string RolesFor(Envelope message) => string.Join(" or ", Roles!.Values.Where(role => role.May(message)).Select(role => role.Name).Order(StringComparer.Ordinal));
@@ -115,7 +132,11 @@ internal sealed record TlsSettings(
             ? $"{reason}. To link another data centre, add its authority to ssl.link-authorities" : reason;
     }
 
-    private static bool IsOfNode(X509Certificate2 certificate) => IsNodeUnit(UnitOf(certificate));
+    // Without roles, only the units admin and client tell that the holder is no node.
+    private bool MayBeNode(X509Certificate2 certificate) =>
+        UnitOf(certificate) is not (Role.Admin or Role.Client) && RoleOf(certificate) is not { IsFree: false, Name: not Role.Link };
+
+    public static bool IsOfNode(X509Certificate2 certificate) => IsNodeUnit(UnitOf(certificate));
 
     public static bool IsNodeUnit(string unit) => unit == "node" || unit.StartsWith(NodeOfSite, StringComparison.Ordinal);
 
@@ -127,11 +148,13 @@ internal sealed record TlsSettings(
         config.GetConfig("roles")?.Root.GetObject().Items.ToDictionary(role => role.Key, role => new Role(role.Key, [.. role.Value.GetStringList()]))
             ?? throw new ConfigurationException("ssl.use-roles is on, and ssl.roles names none");
 
-    private static X509Certificate2Collection ReadAuthorities(FileContent file)
+    private static X509Certificate2Collection ReadAuthorities(FileContent file, bool needsRoot)
     {
         var all = new X509Certificate2Collection();
         all.ImportFromPem(file.ToText());
-        return all.Count > 0 ? all : throw new CryptographicException($"{file.Path} has no certificate");
+        if (all.Count == 0) throw new CryptographicException($"{file.Path} has no certificate");
+        if (needsRoot && Authorities.WhyRootless(all) is { } reason) throw new CryptographicException($"{file.Path} {reason}");
+        return all;
     }
 
     private static ReloadedFile<T>? Reloaded<T>(Config config, string name, ILoggingAdapter log, Func<FileContent, T> read)

@@ -16,6 +16,9 @@ internal sealed class TlsWire : Wire
     private TlsWire(Socket socket, SslStream stream)
         : base(socket, stream) => _stream = stream;
 
+    /// <inheritdoc cref="ITlsConnection.DialledWith"/>
+    public SslStreamCertificateContext? DialledWith { get; private init; }
+
     public override X509Certificate2? Certificate => _stream.RemoteCertificate as X509Certificate2;
 
     /// <exception cref="AuthenticationException">The peer's certificate was refused, or it speaks no TLS.</exception>
@@ -25,7 +28,7 @@ internal sealed class TlsWire : Wire
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         deadline.CancelAfter(timeout);
         var peer = socket.RemoteEndPoint?.ToString() ?? "unknown";
-        return await Authenticated(socket, plain, (stream, refused) => stream.AuthenticateAsServerAsync(
+        return await Authenticated(socket, plain, dialledWith: null, (stream, refused) => stream.AuthenticateAsServerAsync(
             new SslServerAuthenticationOptions
             {
                 ServerCertificateContext = tls.Chain(),
@@ -39,17 +42,20 @@ internal sealed class TlsWire : Wire
     }
 
     /// <inheritdoc cref="AsServer"/>
-    public static Task<Wire> AsClient(Socket socket, Stream plain, TlsSettings tls, Address remote, ILoggingAdapter log, CancellationToken timeout) =>
-        Authenticated(socket, plain, (stream, refused) => stream.AuthenticateAsClientAsync(
+    public static Task<Wire> AsClient(Socket socket, Stream plain, TlsSettings tls, Address remote, ILoggingAdapter log, CancellationToken timeout)
+    {
+        var own = tls.RequireMutualAuthentication ? tls.Chain() : null;
+        return Authenticated(socket, plain, own, (stream, refused) => stream.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
             {
                 TargetHost = remote.Host.Trim('[', ']'),
-                ClientCertificateContext = tls.RequireMutualAuthentication ? tls.Chain() : null,
+                ClientCertificateContext = own,
                 AllowTlsResume = false,
                 CertificateChainPolicy = Trust.NewPolicy(),
                 RemoteCertificateValidationCallback = tls.Validator(remote.ToString(), log, ofServer: true, refused),
             },
             timeout));
+    }
 
     public override async ValueTask FinishSending()
     {
@@ -58,14 +64,15 @@ internal sealed class TlsWire : Wire
     }
 
     // .NET's own words name its callback, or the parts of a frame.
-    private static async Task<Wire> Authenticated(Socket socket, Stream plain, Func<SslStream, Action<string>, Task> authenticate)
+    private static async Task<Wire> Authenticated(
+        Socket socket, Stream plain, SslStreamCertificateContext? dialledWith, Func<SslStream, Action<string>, Task> authenticate)
     {
         var stream = new SslStream(plain, leaveInnerStreamOpen: false);
         string? reason = null;
         try
         {
             await authenticate(stream, refused => reason = refused);
-            return new TlsWire(socket, stream);
+            return new TlsWire(socket, stream) { DialledWith = dialledWith };
         }
         catch (Exception e)
         {

@@ -34,17 +34,45 @@ internal sealed class Trust(bool isSuppressed, Authorities? authorities, Reloade
     public string? WhyNot(X509Certificate2 certificate, X509Chain? sent, SslPolicyErrors errors, string? limitedRole = null)
     {
         if (isSuppressed) return IsRevoked(certificate, issuer: null) ? "it is revoked" : null;
-        var (chain, reason) = authorities?.Verify(certificate, sent)
+        var (chain, reason) = authorities?.Verify(certificate, CertificatesOf(sent))
             ?? (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) ? (null, InWords(sent)) : ([.. CertificatesOf(sent)], ""));
         if (chain is not null) return Admit(certificate, chain, authorities);
         foreach (var limited in Limited)
         {
-            var (other, why) = limited.Verify(certificate, sent);
+            var (other, why) = limited.Verify(certificate, CertificatesOf(sent));
             if (other is not null && limited.OnlyRole == limitedRole) return Admit(certificate, other, limited);
             if (other is not null) reason = $"its authority is trusted only for the role {limited.OnlyRole} (ssl.{limited.Setting})";
             else if (why != InWords(null)) reason = why;
         }
         return reason;
+    }
+
+    /// <summary>Why the fully trusted CAs do not vouch for this side's certificate.</summary>
+    /// <returns>Null: they do, or the operating system's CAs count.</returns>
+    public string? WhyNotOwn(SslStreamCertificateContext own)
+    {
+        if (isSuppressed || authorities is null) return null;
+        var (chain, reason) = authorities.Verify(own.TargetCertificate, own.IntermediateCertificates);
+        return chain is null ? reason : Admit(own.TargetCertificate, chain, authorities);
+    }
+
+    /// <summary>Names a file of CAs that trusts nobody, because it has no root; null: there is none.</summary>
+    public string? WhyRootless() => isSuppressed ? null : (
+        from some in Limited.Prepend(authorities).OfType<Authorities>()
+        let reason = Authorities.WhyRootless(some.File.Value)
+        where reason is not null
+        select $"ssl.{some.Setting} {reason}").FirstOrDefault();
+
+    /// <summary>The chain of an accepted certificate, root last. Empty: it was not validated.</summary>
+    public IReadOnlyList<X509Certificate2> ChainOf(X509Certificate2 certificate) =>
+        _chains.GetValueOrDefault(certificate.Thumbprint).Chain ?? [];
+
+    /// <summary>The root of an accepted certificate, as the files have it now; null: there is none.</summary>
+    public X509Certificate2? RootOf(X509Certificate2 certificate)
+    {
+        var (chain, by) = _chains.GetValueOrDefault(certificate.Thumbprint);
+        if (chain is not [.., var root]) return null;
+        return by is null ? root : by.LatestOf(root);
     }
 
     /// <summary>The role to which the CA of an accepted certificate is limited; null: the CA is fully trusted.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using System.Net.Security;
 
 namespace Dynamo.Remoting;
 
@@ -9,6 +8,8 @@ namespace Dynamo.Remoting;
 /// </summary>
 internal sealed class RemotingMetrics : IDisposable
 {
+    // Bounds the series of a node with many clients.
+    private const int MaxClients = 50;
     private readonly Meter _meter;
     private long _framesSent;
     private long _bytesSent;
@@ -20,8 +21,8 @@ internal sealed class RemotingMetrics : IDisposable
     private long _framesRefused;
     private long _connections;
 
-    /// <param name="certificate">This side's; null: it has none.</param>
-    public RemotingMetrics(string system, Func<SslStreamCertificateContext>? certificate = null)
+    /// <param name="certificates">Null: TLS is off.</param>
+    public RemotingMetrics(string system, CertificatesInUse? certificates = null)
     {
         _meter = new Meter(new MeterOptions("Dynamo.Remoting") { Tags = [new("system", system)] });
         Count("frames.sent", () => Volatile.Read(ref _framesSent), "{frame}", "Frames handed to the operating system.");
@@ -33,9 +34,17 @@ internal sealed class RemotingMetrics : IDisposable
         Count("writes.refused", () => Volatile.Read(ref _writesRefused), "{write}", "Writes dropped because the send buffer was full.");
         Count("frames.refused", () => Volatile.Read(ref _framesRefused), "{frame}", "Frames above maximum-frame-size or of invalid length.");
         _meter.CreateObservableUpDownCounter("dynamo.remoting.connections", () => Interlocked.Read(ref _connections), "{connection}", "Open connections.");
-        _meter.CreateObservableGauge(
-            "dynamo.remoting.certificate.left", () => certificate is null ? [] : (Measurement<double>[])[new(CertificateWatch.LeftOf(certificate()).TotalSeconds)], "s",
-            "Time until this side's certificate expires.");
+        Expiry("certificate.left", "Time until this side's certificate expires.", all =>
+            [new(CertificateWatch.LeftOf(all.Tls.Chain()).TotalSeconds)]);
+        Expiry("client.certificate.left", "Time until the certificate of a connected client expires.", all =>
+            all.OfClients().Take(MaxClients).Select(client => new Measurement<double>(
+                CertificateWatch.LeftOf(client.First).TotalSeconds, new("issuer", client.Holder.Issuer), new("name", client.Holder.Name))));
+        Expiry("authority.left", "Time until the certificate of a root CA that is in use expires.", all =>
+            all.Roots().Select(known => new Measurement<double>(
+                CertificateWatch.LeftOf(known.Root).TotalSeconds, new KeyValuePair<string, object?>("name", known.Name))));
+
+        void Expiry(string name, string description, Func<CertificatesInUse, IEnumerable<Measurement<double>>> read) =>
+            _meter.CreateObservableGauge($"dynamo.remoting.{name}", () => certificates is null ? [] : read(certificates), "s", description);
     }
 
     public void Sent(int frames, long bytes, int sends)

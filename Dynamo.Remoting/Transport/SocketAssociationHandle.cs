@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using Akka.Event;
@@ -10,7 +11,7 @@ namespace Dynamo.Remoting;
 /// One connection. It starts reading once it has a listener, and ends on EOF or an error. A local close flushes pending
 /// writes, half-closes the socket and discards input until the peer closes too.
 /// </summary>
-internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnection
+internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnection, ITlsConnection
 {
     private readonly Wire _wire;
     private readonly SocketTransportSettings _settings;
@@ -28,6 +29,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnec
     private volatile bool _leaving;
     private volatile Address? _guest;
     private volatile bool _awaitsGreeting;
+    private volatile bool _isAccepted;
     private bool _awaitsHandshake;
 
     /// <param name="local">This end.</param>
@@ -47,8 +49,10 @@ internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnec
         _log = log;
         _greetings = greetings;
         _fastPath = direct is null ? null : new FastPath(direct, this);
-        _guard = settings.Tls is { } tls && wire.Certificate is { } certificate ? new CertificateGuard(tls, certificate, log) : null;
-        Gate = _guard?.Client is { } client ? new ConnectionGate(system, client, Refuse) : null;
+        PeerCertificate = wire.Certificate;
+        _guard = settings.Tls is { } tls && PeerCertificate is { } certificate ? new CertificateGuard(tls, certificate, log) : null;
+        Client = _guard?.Client;
+        Gate = Client is { } client ? new ConnectionGate(system, client, Refuse) : null;
         _budget = budget;
         _reader = new FrameReader(wire, settings, metrics, _awaitsHandshake)
         {
@@ -80,6 +84,14 @@ internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnec
     public long? ClientBacklog => _writer.Lease?.Bytes;
 
     public ConnectionGate? Gate { get; }
+
+    public X509Certificate2? PeerCertificate { get; }
+
+    public CertificateHolder? Client { get; }
+
+    public SslStreamCertificateContext? DialledWith => (_wire as TlsWire)?.DialledWith;
+
+    public bool IsAccepted => _isAccepted;
 
     public void Start()
     {
@@ -168,6 +180,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnec
     {
         // Older nodes send an empty frame to offer their connection for writing. They do not depend on its use.
         if (payload.IsEmpty) return;
+        if (!_isAccepted) _isAccepted = true;
         ByteString? refusal = null;
         if (_guard?.LetsIn(payload, kept, out refusal) == false)
         {

@@ -19,6 +19,7 @@ public sealed class SocketTransport : Transport
     private readonly DirectDelivery? _direct;
     private readonly Connector _connector;
     private readonly Greetings _greetings;
+    private readonly CertificatesInUse? _certificates;
     private readonly RemotingMetrics _metrics;
     private readonly ILoggingAdapter _log;
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -42,17 +43,24 @@ public sealed class SocketTransport : Transport
         _direct = hasAdapters ? null : new DirectDelivery((ExtendedActorSystem)system);
         _connector = new Connector(_settings, PortForwards.Of(system), _log);
         _greetings = new Greetings(system);
-        _metrics = new RemotingMetrics(system.Name, _settings.Tls?.Chain);
+        _certificates = _settings.Tls is { } tls ? new CertificatesInUse(tls, () => _handles.Keys.Where(handle => handle.IsOpen)) : null;
+        _certificates?.Register(system);
+        _metrics = new RemotingMetrics(system.Name, _certificates);
     }
 
     /// <summary>Reads the files of a node's section <c>ssl</c>, as its start will.</summary>
     /// <param name="config">The section <c>akka.remote.dot-netty.tcp</c>.</param>
     /// <exception cref="ConfigurationException">One of them cannot be used, or the certificate is none that other nodes accept.</exception>
-    public static void CheckFiles(Config config)
+    public static void CheckFiles(Config config) => ReadFiles(config);
+
+    /// <inheritdoc cref="CheckFiles"/>
+    /// <returns>Null: TLS is off.</returns>
+    internal static TlsSettings? ReadFiles(Config config)
     {
-        if (!config.IsOn("enable-ssl")) return;
+        if (!config.IsOn("enable-ssl")) return null;
         var tls = TlsSettings.From(config.GetConfig("ssl") ?? Config.Empty, NoLogger.Instance);
         if (tls.Roles is not null && tls.WhyNoRole(tls.Own(), ofServer: true) is { } reason) throw new ConfigurationException($"ssl.certificate cannot be used: {reason}");
+        return tls;
     }
 
     /// <summary>Finds an active TLS setting that only this transport enforces, if DotNetty is selected.</summary>
@@ -202,6 +210,7 @@ public sealed class SocketTransport : Transport
             local, remote, isDialled, wire, _settings, _metrics, _log, _greetings, _direct, InFlightBudget.Of(System),
             SlowTransfers.Of(System), System);
         _handles.TryAdd(handle, isDialled);
+        if (_certificates?.WarningOf(handle) is { } warning) _log.Warning("{0}", warning);
         handle.Closed.ContinueWith(
             (_, closed) => _handles.TryRemove((SocketAssociationHandle)closed!, out var _), handle,
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);

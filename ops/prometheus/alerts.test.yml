@@ -30,6 +30,8 @@ tests:
       - { series: 'dynamo_clock_lead_seconds{node="n1"}', values: "0.01x60" }
       - { series: 'dynamo_remoting_certificate_left_seconds{node="n1"}', values: "8640000x60" }
       - { series: 'dynamo_http_certificate_left_seconds{node="n1"}', values: "8640000x60" }
+      - { series: 'dynamo_remoting_client_certificate_left_seconds{node="n1",issuer="ca",name="shop"}', values: "8640000x60" }
+      - { series: 'dynamo_remoting_authority_left_seconds{node="n1",name="ca"}', values: "8640000x60" }
       - { series: 'dynamo_ring_epoch{node="n1"}', values: "3x60" }
       - { series: 'dynamo_members_unreachable{node="n1"}', values: "0x60" }
       - { series: 'dynamo_transfers_waiting{node="n1"}', values: "0x60" }
@@ -84,6 +86,9 @@ tests:
       - { series: 'dynamo_clock_lead_seconds{node="n1"}', values: "-2x90" }
       - { series: 'dynamo_remoting_certificate_left_seconds{node="n1"}', values: "3600x90" }
       - { series: 'dynamo_http_certificate_left_seconds{node="n1"}', values: "3600x90" }
+      - { series: 'dynamo_remoting_client_certificate_left_seconds{node="n1",issuer="ca",name="shop"}', values: "3600x90" }
+      - { series: 'dynamo_remoting_client_certificate_left_seconds{node="n3",issuer="ca",name="shop"}', values: "3600x90" }
+      - { series: 'dynamo_remoting_authority_left_seconds{node="n1",name="ca"}', values: "4000000x90" }
       - { series: 'dynamo_ring_epoch{node="n1"}', values: "3x90" }
       - { series: 'dynamo_ring_epoch{node="n3"}', values: "4x90" }
       - { series: 'dynamo_transfers_waiting{node="n1"}', values: "7x90" }
@@ -99,6 +104,8 @@ tests:
         eval_time: 80m
         exp_samples:
           - { labels: '{alertname="DynamoCertificateExpires"}', value: 1 }
+          - { labels: '{alertname="DynamoClientCertificateExpires"}', value: 1 }
+          - { labels: '{alertname="DynamoAuthorityExpires"}', value: 1 }
           - { labels: '{alertname="DynamoBackupOld"}', value: 1 }
           - { labels: '{alertname="DynamoClockOff"}', value: 1 }
           - { labels: '{alertname="DynamoHintsPileUp"}', value: 1 }

@@ -119,6 +119,16 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "the HTTPS certificate of {{ $labels.node }} is good for another {{ $value | humanizeDuration }}" }
 
+      - alert: DynamoClientCertificateExpires
+        expr: min by (job, issuer, name) (dynamo_remoting_client_certificate_left_seconds) < 14 * 86400
+        labels: { severity: warning }
+        annotations: { summary: "the certificate of the client {{ $labels.issuer }}/{{ $labels.name }} is good for another {{ $value | humanizeDuration }}" }
+
+      - alert: DynamoAuthorityExpires
+        expr: dynamo_remoting_authority_left_seconds < 60 * 86400
+        labels: { severity: warning }
+        annotations: { summary: "the certificate of the CA {{ $labels.name }} at {{ $labels.node }} is good for another {{ $value | humanizeDuration }}" }
+
       - alert: DynamoViewsDiffer
         expr: max by (job) (dynamo_ring_epoch) != min by (job) (dynamo_ring_epoch) or max(dynamo_members_unreachable) > 0
         for: 5m

@@ -28,6 +28,13 @@ public sealed class ConfigurationTests
         DynamoClientOptions.Parse("a:1;Tls:Certificate=tls.crt;Tls:Key=tls.key").Tls!.Section.GetString("certificate.key"));
 
     [Fact]
+    public void Revocation_lists_reach_the_transport_which_skips_the_untrusted_ones()
+    {
+        var ssl = DynamoClientOptions.Parse("a:1;Tls:Certificate=client.p12;Tls:Revoked=revoked.pem").Tls!.Section;
+        Assert.Equal(("revoked.pem", true), (ssl.GetString("revoked"), ssl.GetBoolean("skip-untrusted-lists")));
+    }
+
+    [Fact]
     public void Contacts_in_one_string_replace_the_array() => Assert.Equal(
         ["b:2", "c:3"], DynamoClientOptions.From(Section(":Contacts:0=a:1", ":Contacts=b:2,c:3")).ContactAddresses);
 

@@ -106,7 +106,11 @@ public sealed partial class PrometheusTests : IDisposable
     // An alert's own expression has data only when it is raised. Nodes without TLS have no certificate.
     private static IEnumerable<string> AlertMetrics() =>
         Metric().Matches(File.ReadAllText(Ops("prometheus/alerts.yml"))).Select(m => m.Value).Distinct()
-        .Except(["dynamo_remoting_certificate_left_seconds", "dynamo_http_certificate_left_seconds"]);
+        .Except(
+        [
+            "dynamo_remoting_certificate_left_seconds", "dynamo_http_certificate_left_seconds",
+            "dynamo_remoting_client_certificate_left_seconds", "dynamo_remoting_authority_left_seconds",
+        ]);
 
     private static string Ops(string path, [CallerFilePath] string here = "") => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "ops", path));
 

@@ -48,7 +48,7 @@ public sealed class TestAuthority : IDisposable
     /// <returns>The settings of a transport that shows the certificate and asks for one.</returns>
     public string Hocon(string role, bool isExpired = false, string name = "node")
     {
-        Write(name, role, isExpired);
+        Issue(name, role, TimeSpan.FromDays(isExpired ? -1 : 1));
         return $$"""
             enable-ssl = on
             ssl {
@@ -60,6 +60,25 @@ public sealed class TestAuthority : IDisposable
               roles { node = ["*"], link = [L], admin = [A], client = [C, "/system/receptionist"] }
             }
             """;
+    }
+
+    /// <summary>Replaces the name's certificate, atomically.</summary>
+    /// <param name="usages">The OIDs of its extended key usage. None: it lacks the extension.</param>
+    /// <returns>Its file.</returns>
+    public string Issue(string name, string role, TimeSpan lifetime, params string[] usages)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"OU={role}, CN={name}", key, HashAlgorithmName.SHA256);
+        OidCollection oids = [.. usages.Select(usage => new Oid(usage))];
+        if (oids.Count > 0) request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(oids, critical: false));
+        var now = DateTimeOffset.UtcNow;
+        using var signed = request.Create(_own, now.AddDays(-30), now + lifetime, RandomNumberGenerator.GetBytes(8));
+        using var whole = signed.CopyWithPrivateKey(key);
+        using var issuer = X509CertificateLoader.LoadCertificate(_own.RawData);
+        X509Certificate2Collection chain = [whole, issuer];
+        File.WriteAllBytes(At($"{name}.new"), chain.Export(X509ContentType.Pkcs12, "")!);
+        File.Move(At($"{name}.new"), At(name), overwrite: true);
+        return At(name);
     }
 
     /// <summary>Revokes the certificate that a name has now.</summary>
@@ -80,18 +99,6 @@ public sealed class TestAuthority : IDisposable
         _own.Dispose();
         _key.Dispose();
         Directory.Delete(_folder, recursive: true);
-    }
-
-    private void Write(string name, string role, bool isExpired)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"OU={role}, CN={name}", key, HashAlgorithmName.SHA256);
-        var end = DateTimeOffset.UtcNow.AddDays(isExpired ? -1 : 1);
-        using var signed = request.Create(_own, end.AddDays(-30), end, RandomNumberGenerator.GetBytes(8));
-        using var whole = signed.CopyWithPrivateKey(key);
-        using var issuer = X509CertificateLoader.LoadCertificate(_own.RawData);
-        X509Certificate2Collection chain = [whole, issuer];
-        File.WriteAllBytes(At(name), chain.Export(X509ContentType.Pkcs12, "")!);
     }
 
     private void WriteRevoked()
