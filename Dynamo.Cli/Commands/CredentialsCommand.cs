@@ -6,20 +6,23 @@ using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Security;
 using Dynamo.Cli.Shared;
-using Dynamo.Core.Access;
 
 namespace Dynamo.Cli.Commands;
 
 /// <summary>`dynamo credentials`: certificates and tokens in a folder. No command contacts a node.</summary>
-internal static class CredentialsCommand
+internal static partial class CredentialsCommand
 {
     private static DateTimeOffset Now => TimeProvider.System.GetUtcNow();
 
     public static Command Create() => new(
         "credentials", "Makes a cluster's certificates and access tokens in a folder, offline.")
     {
-        Init(), Issue(), Renew(), Revoke(),
-        new Command("token", "Adds, lists and removes access tokens for HTTP.") { AddToken(), ListTokens(), RemoveToken() },
+        Init(), Issue(), List(), Renew(), Revoke(),
+        new Command("ca", "Extends the CA, or gives it a new key.") { Extend(), Rekey(), RetireKey() },
+        new Command("token", "Adds, lists, rotates and removes access tokens for HTTP.")
+        {
+            AddToken(), ListTokens(), RotateToken(), RetireToken(), RemoveToken(),
+        },
     };
 
     private static Command Init()
@@ -57,9 +60,19 @@ internal static class CredentialsCommand
             var nodePath = options.NodePath(parsed);
             using var certificate = issuer.Issue(
                 holder.WithHosts(options.Hosts(parsed)), options.Days(parsed), nodePath, parsed.GetValue(force));
-            Describe(parsed, folder, issuer, certificate);
+            Describe(parsed, folder, issuer, certificate, options.Days(parsed));
         });
     }
+
+    private static Command List() =>
+        InFolder(new Command("list", "Lists the role, expiry, state and name of the CA and of each certificate."), (parsed, path) =>
+        {
+            using var folder = new CredentialFolder(path, isReadOnly: true);
+            var rows = new Issuer(folder, Now).List().ToArray();
+            var width = rows.Max(row => row.Role.Length);
+            foreach (var (role, certificate, state) in rows)
+                Print(parsed, $"{role.PadRight(width)}  {DayOf(new(certificate.NotAfter))}  {state,-7}  {Holder.NameOf(certificate)}");
+        });
 
     private static Command Renew()
     {
@@ -74,7 +87,7 @@ internal static class CredentialsCommand
             var nodePath = options.NodePath(parsed);
             using var certificate = issuer.Renew(
                 parsed.GetRequiredValue(name), options.Hosts(parsed), options.Days(parsed), nodePath);
-            Describe(parsed, folder, issuer, certificate);
+            Describe(parsed, folder, issuer, certificate, options.Days(parsed));
         });
     }
 
@@ -84,9 +97,11 @@ internal static class CredentialsCommand
         return InFolder(new Command("revoke", "Revokes all certificates of a name.") { name }, (parsed, path) =>
         {
             using var folder = new CredentialFolder(path);
-            var count = new Issuer(folder, Now).Revoke(parsed.GetRequiredValue(name));
-            var certificates = count == 1 ? "1 certificate" : $"{count} certificates";
+            var all = new Issuer(folder, Now).Revoke(parsed.GetRequiredValue(name));
+            var certificates = all.Length == 1 ? "1 certificate" : $"{all.Length} certificates";
             Print(parsed, $"Revoked {certificates} of {parsed.GetValue(name)}. {CopyHint(folder, folder.Revoked)}");
+            if (all.Any(certificate => Holder.Of(certificate).IsNode))
+                Print(parsed, "Copy the clients' folders too, so that clients refuse that node.");
         });
     }
 
@@ -107,9 +122,37 @@ internal static class CredentialsCommand
             using var folder = new CredentialFolder(path);
             var token = new TokenFile(folder).Add(
                 parsed.GetRequiredValue(role), parsed.GetRequiredValue(name), lastDay, parsed.GetValue(force));
-            Print(parsed, token);
-            var hint = $"Keep the token: it cannot be shown again. {CopyHint(folder, folder.Tokens)}";
-            parsed.InvocationConfiguration.Error.WriteLine(TerminalText.Line(hint));
+            PrintToken(parsed, folder, token);
+        });
+    }
+
+    private static Command RotateToken()
+    {
+        var name = Name("The token's name.");
+        var expires = new Option<string?>("--expires")
+        {
+            Description = "The last valid day in UTC, as YYYY-MM-DD, or never. Required if the old token expires.",
+        };
+        var command = new Command("rotate", "Prints a new token with the same role and grants. The old one stays valid.") { name, expires };
+        return InFolder(command, (parsed, path) =>
+        {
+            using var folder = new CredentialFolder(path);
+            var tokens = new TokenFile(folder);
+            var old = tokens.NewestOf(parsed.GetRequiredValue(name));
+            if (parsed.GetValue(expires) is null && TokenFile.LastDayOf(old) is { } day)
+                throw new UsageException($"the last valid day of {old.Name} is {day:O}: give --expires for the new token");
+            PrintToken(parsed, folder, tokens.Rotate(old.Name, LastDayOf(parsed.GetValue(expires) ?? "never")));
+        });
+    }
+
+    private static Command RetireToken()
+    {
+        var name = Name("The token's name.");
+        return InFolder(new Command("retire", "Removes all tokens of a name but the newest.") { name }, (parsed, path) =>
+        {
+            using var folder = new CredentialFolder(path);
+            new TokenFile(folder).Retire(parsed.GetRequiredValue(name));
+            Print(parsed, $"Only the newest token of {parsed.GetValue(name)} is left. {CopyHint(folder, folder.Tokens)}");
         });
     }
 
@@ -119,9 +162,8 @@ internal static class CredentialsCommand
             using var folder = new CredentialFolder(path, isReadOnly: true);
             foreach (var token in new TokenFile(folder).All)
             {
-                var role = token.Role == AccessRole.Admin ? "admin" : "client";
-                var lastDay = token.Expiry == DateTimeOffset.MaxValue ? "never" : DayOf(token.Expiry.AddDays(-1));
-                Print(parsed, $"{role,-6}  {lastDay,-10}  {token.Name}");
+                var lastDay = TokenFile.LastDayOf(token)?.ToString("O") ?? "never";
+                Print(parsed, $"{TokenFile.RoleOf(token),-6}  {lastDay,-10}  {token.Name}");
             }
         });
 
@@ -163,11 +205,19 @@ internal static class CredentialsCommand
         return command;
     }
 
-    private static void Describe(ParseResult parsed, CredentialFolder folder, Issuer issuer, X509Certificate2 certificate)
+    private static void Describe(ParseResult parsed, CredentialFolder folder, Issuer issuer, X509Certificate2 certificate, int days)
     {
         var holder = Holder.Of(certificate);
+        var expiry = new DateTimeOffset(certificate.NotAfter);
+        if (expiry == issuer.Expiry)
+        {
+            Note(parsed, $"warning: the certificate ends with the CA, on {DayOf(expiry)}. "
+                + "For a later day, run 'dynamo credentials ca extend', and renew it");
+        }
+        if (holder.IsNode && days > Authority.MaxServerDays)
+            Note(parsed, $"warning: Apple's systems refuse a server certificate that lasts over {Authority.MaxServerDays} days");
         Print(parsed, $"Wrote {folder.FolderOf(holder)} for {issuer.CredentialOf(holder)}, with the role {holder.Role}. "
-            + $"It expires on {DayOf(new DateTimeOffset(certificate.NotAfter))}.");
+            + $"It expires on {DayOf(expiry)}.");
         if (holder.IsNode)
         {
             Print(parsed, folder.NodePathOf(holder) is { } nodePath
@@ -176,9 +226,17 @@ internal static class CredentialsCommand
             return;
         }
         var settings = CredentialText.ClientSettings(
-            Path.GetFullPath(folder.FileOf(holder, CredentialText.Pkcs12NameOf(holder)).Path),
-            Path.GetFullPath(folder.FileOf(holder, CredentialFolder.AuthorityName).Path), OperatingSystem.IsWindows());
+            PathOf(CredentialText.Pkcs12NameOf(holder)), PathOf(CredentialFolder.AuthorityName), PathOf(CredentialFolder.RevokedName),
+            OperatingSystem.IsWindows());
         parsed.InvocationConfiguration.Output.WriteLine(settings);
+
+        string PathOf(string name) => Path.GetFullPath(folder.FileOf(holder, name).Path);
+    }
+
+    private static void PrintToken(ParseResult parsed, CredentialFolder folder, string token)
+    {
+        Print(parsed, token);
+        Note(parsed, $"Keep the token: it cannot be shown again. {CopyHint(folder, folder.Tokens)}");
     }
 
     private static string CopyHint(CredentialFolder folder, PrivateFile changed) => Directory.Exists(folder.Nodes)
@@ -195,6 +253,9 @@ internal static class CredentialsCommand
     }
 
     private static string DayOf(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+
+    private static void Note(ParseResult parsed, string line) =>
+        parsed.InvocationConfiguration.Error.WriteLine(TerminalText.Line(line));
 
     private static void Print(ParseResult parsed, string line) =>
         parsed.InvocationConfiguration.Output.WriteLine(TerminalText.Line(line));

@@ -10,19 +10,22 @@ namespace Dynamo.Cli.Security;
 /// <summary>A CA with its private key. It signs certificates and revocation lists.</summary>
 internal sealed partial class Authority(X509Certificate2 own, DateTimeOffset now)
 {
+    /// <summary>Apple's systems refuse a server certificate that is valid for longer.</summary>
+    public const int MaxServerDays = 825;
+
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(3650);
 
     // Signatures are dated back, so that a machine whose clock is behind accepts them at once.
     private static readonly TimeSpan Backdating = TimeSpan.FromHours(1);
-    private static readonly Oid ServerAuthentication = new("1.3.6.1.5.5.7.3.1");
-    private static readonly Oid ClientAuthentication = new("1.3.6.1.5.5.7.3.2");
+    private static readonly Oid ServerAuthentication = new(KeyUsage.ServerAuth);
+    private static readonly Oid ClientAuthentication = new(KeyUsage.ClientAuth);
 
     public X509Certificate2 Own => own;
 
     /// <summary>Another tool has made it: its name is not one that <see cref="Create"/> gives.</summary>
     public bool IsAdopted => !CreatedName().IsMatch(Holder.NameOf(own));
 
-    private DateTimeOffset Expiry => new(own.NotAfter);
+    public DateTimeOffset Expiry => new(own.NotAfter);
 
     private X509SignatureGenerator Signer => own.GetRSAPrivateKey() is { } rsa
         ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1)
@@ -48,17 +51,37 @@ internal sealed partial class Authority(X509Certificate2 own, DateTimeOffset now
         return (certificate.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 
-    /// <exception cref="UsageException">The certificate is not a CA's, or has expired.</exception>
+    /// <exception cref="UsageException">The certificate is not a CA's.</exception>
     /// <exception cref="CryptographicException">A file is malformed, or the two do not match.</exception>
     public static Authority Read(FileContent certificate, FileContent key, DateTimeOffset now)
     {
         var own = Pem.ChainWithKey(certificate, key, password: "")[0];
         if (!own.Extensions.OfType<X509BasicConstraintsExtension>().Any(constraints => constraints.CertificateAuthority))
             throw new UsageException($"{certificate.Path} is not the certificate of a CA");
-        var authority = new Authority(own, now);
-        if (authority.Expiry <= now)
-            throw new UsageException($"{certificate.Path} expired on {authority.Expiry.UtcDateTime:yyyy-MM-dd}");
-        return authority;
+        return new Authority(own, now);
+    }
+
+    /// <summary>The same CA for another ten years. All that it has signed stays valid.</summary>
+    public X509Certificate2 Extend()
+    {
+        var request = new CertificateRequest(own.SubjectName, own.PublicKey, HashAlgorithmName.SHA256);
+        foreach (var extension in own.Extensions) request.CertificateExtensions.Add(extension);
+        // Certificates of other tools may name their issuer by its serial number.
+        var serial = IsAdopted ? own.SerialNumberBytes.ToArray() : RandomNumberGenerator.GetBytes(16);
+        var end = Expiry > now + Lifetime ? Expiry : now + Lifetime;
+        return request.Create(own.SubjectName, Signer, new DateTimeOffset(own.NotBefore), end, serial);
+    }
+
+    /// <summary>A CA with a new key and the same subject, so that grants hold.</summary>
+    /// <returns>Its certificate, and its key in PEM.</returns>
+    public (X509Certificate2 Certificate, string Key) WithNewKey()
+    {
+        using var key = NewKey();
+        var request = new CertificateRequest(own.SubjectName, key, HashAlgorithmName.SHA256);
+        var kept = own.Extensions.Where(e => e is not (X509SubjectKeyIdentifierExtension or X509AuthorityKeyIdentifierExtension));
+        foreach (var extension in kept) request.CertificateExtensions.Add(extension);
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        return (request.CreateSelfSigned(now - Backdating, now + Lifetime), key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 
     /// <returns>A certificate with a new private key. It expires with the CA at the latest.</returns>
@@ -73,27 +96,19 @@ internal sealed partial class Authority(X509Certificate2 own, DateTimeOffset now
         request.CertificateExtensions.Add(KeyIdentifier);
         if (holder.Hosts is { } hosts) request.CertificateExtensions.Add(hosts);
         var end = days < (Expiry - now).TotalDays ? now.AddDays(days) : Expiry;
+        // Backdating must not push a certificate over Apple's limit, which counts the last second too.
+        if (days == MaxServerDays && end < Expiry) end -= Backdating + TimeSpan.FromSeconds(1);
         using var signed = request.Create(own.SubjectName, Signer, now - Backdating, end, RandomNumberGenerator.GetBytes(16));
         return signed.CopyWithPrivateKey(key);
     }
 
     /// <summary>The list is valid for as long as the CA, so nobody has to sign it again.</summary>
-    public byte[] Sign(CertificateRevocationListBuilder list, BigInteger number) =>
-        list.Build(own.SubjectName, Signer, number, Expiry, HashAlgorithmName.SHA256, KeyIdentifier, now - Backdating);
+    public byte[] Sign(CertificateRevocationListBuilder list, BigInteger number) => list.Build(
+        own.SubjectName, Signer, number, Expiry > now ? Expiry : now, HashAlgorithmName.SHA256, KeyIdentifier, now - Backdating);
 
-    public bool HasIssued(X509Certificate2 certificate)
-    {
-        if (certificate.Issuer != own.Subject || certificate.Subject == own.Subject) return false;
-        try
-        {
-            return RevocationList.IsSignedBy(certificate.RawData, own);
-        }
-        catch (CryptographicException)
-        {
-            // The algorithm is unsupported, as SHA-1 is. Go by the issuer's name, so that a revocation covers it.
-            return true;
-        }
-    }
+    public bool HasIssued(X509Certificate2 certificate) =>
+        certificate.Issuer == own.Subject && certificate.Subject != own.Subject
+        && RevocationList.MayBeSignedBy(certificate.RawData, own);
 
     [GeneratedRegex(@"\Adynamo-[0-9a-f]{8}\z", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex CreatedName();

@@ -42,6 +42,9 @@ internal sealed class CredentialFolder : IDisposable
 
     public PrivateFile AuthorityKey => At("authority.key");
 
+    /// <summary>The CA's previous key, from the making of a new one until the previous one is retired.</summary>
+    public PrivateFile FormerKey => At("former.key");
+
     /// <summary>Exists only beside a CA that this program has made.</summary>
     public PrivateFile Secret => At("cluster-secret");
 
@@ -70,8 +73,10 @@ internal sealed class CredentialFolder : IDisposable
     public string? NodePathOf(Holder holder) => CredentialText.NodePathIn(FileOf(holder, SettingsName).ReadOrEmpty());
 
     /// <summary>The files with each holder's latest certificate.</summary>
-    public IEnumerable<PrivateFile> HeldCertificates() =>
-        FilesIn(Nodes, CertificateName).Concat(FilesIn(Clients, CertificateName)).Where(file => file.Exists);
+    public IEnumerable<PrivateFile> HeldCertificates() => OfHolders(CertificateName).Where(file => file.Exists);
+
+    /// <summary>The files with the CAs that each holder trusts.</summary>
+    public IEnumerable<PrivateFile> HeldAuthorities() => OfHolders(AuthorityName).Where(file => file.Exists);
 
     /// <summary>The certificates of all PEM files, oldest first. Those that other tools have signed count as older.</summary>
     public IEnumerable<X509Certificate2> ReadCertificates()
@@ -83,8 +88,8 @@ internal sealed class CredentialFolder : IDisposable
         return adopted.Concat(Pem.CertificatesIn(Issued.ReadOrEmpty())).DistinctBy(certificate => certificate.Thumbprint);
     }
 
-    /// <summary>Copies the revocation lists and the tokens into each node's folder, so that none has old ones.</summary>
-    public void UpdateNodes()
+    /// <summary>Copies the revocation lists to each holder, and the tokens to each node, so that none has old ones.</summary>
+    public void UpdateHolders()
     {
         foreach (var (original, copy) in Copies().Where(pair => pair.Original.Exists))
         {
@@ -103,6 +108,8 @@ internal sealed class CredentialFolder : IDisposable
     private static IEnumerable<PrivateFile> FilesIn(string holders, string name) =>
         from holder in Directory.Exists(holders) ? Directory.GetDirectories(holders) : []
         select new PrivateFile(Path.Combine(holder, name));
+
+    private IEnumerable<PrivateFile> OfHolders(string name) => FilesIn(Nodes, name).Concat(FilesIn(Clients, name));
 
     private FileStream Lock()
     {
@@ -128,7 +135,7 @@ internal sealed class CredentialFolder : IDisposable
         }
         _ = new TokenFile(this);
         if (!Revoked.Exists) return;
-        var authority = Pem.CertificatesIn(Authority.ReadOrEmpty()).FirstOrDefault();
+        X509Certificate2[] authority = [.. Pem.CertificatesIn(Authority.ReadOrEmpty()).Take(1)];
         var revocations = new Revocations(authority, Revoked.Read());
         foreach (var file in FilesIn(Nodes, RevokedName).Where(file => file.Exists))
         {
@@ -138,9 +145,7 @@ internal sealed class CredentialFolder : IDisposable
     }
 
     private IEnumerable<(PrivateFile Original, PrivateFile Copy)> Copies() =>
-        from name in (string[])[RevokedName, TokensName]
-        from copy in FilesIn(Nodes, name)
-        select (At(name), copy);
+        OfHolders(RevokedName).Select(copy => (Revoked, copy)).Concat(FilesIn(Nodes, TokensName).Select(copy => (Tokens, copy)));
 
     private PrivateFile At(string name) => new(Path.Combine(Root, name));
 }

@@ -65,14 +65,15 @@ internal static partial class CredentialText
     public static string Include(string nodePath) => $"include {QuotePath(nodePath, CredentialFolder.SettingsName)}";
 
     /// <summary>A client's variables for the shell, and its settings in JSON.</summary>
-    public static string ClientSettings(string certificate, string authorities, bool isPowerShell)
+    public static string ClientSettings(string certificate, string authorities, string revoked, bool isPowerShell)
     {
         return $$"""
             For dynamo, set these variables:
               {{Variable("DYNAMO_TLS_CERTIFICATE", certificate)}}
               {{Variable("DYNAMO_TLS_AUTHORITIES", authorities)}}
+              {{Variable("DYNAMO_TLS_REVOKED", revoked)}}
             For a .NET program, add this to the client's configuration section:
-              "Tls": { "Certificate": {{Quote(certificate)}}, "Authorities": {{Quote(authorities)}} }
+              "Tls": { "Certificate": {{Quote(certificate)}}, "Authorities": {{Quote(authorities)}}, "Revoked": {{Quote(revoked)}} }
             """;
 
         string Variable(string name, string value) => isPowerShell

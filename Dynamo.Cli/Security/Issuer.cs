@@ -9,8 +9,10 @@ namespace Dynamo.Cli.Security;
 /// <summary>Issues, renews and revokes the certificates of a folder's CA.</summary>
 internal sealed class Issuer
 {
+    private const string OldKey = "old-key";
     private readonly CredentialFolder _folder;
     private readonly DateTimeOffset _now;
+    private readonly AuthorityKeys _keys;
     private readonly Authority _authority;
     private readonly Revocations _revocations;
     private readonly ILookup<string, X509Certificate2> _issued;
@@ -20,20 +22,21 @@ internal sealed class Issuer
     /// <exception cref="CryptographicException">A file is malformed.</exception>
     public Issuer(CredentialFolder folder, DateTimeOffset now)
     {
-        if (Array.Find([folder.Authority, folder.AuthorityKey], file => !file.Exists) is { } missing)
-            throw new UsageException($"there is no {missing.Path}: run 'dynamo credentials init', or name your CA's --folder");
         _folder = folder;
         _now = now;
-        _authority = Authority.Read(folder.Authority.Read(), folder.AuthorityKey.Read(), now);
+        _keys = AuthorityKeys.Read(folder, now);
+        _authority = _keys.Current;
         var lists = folder.Revoked.Exists ? folder.Revoked.Read() : null;
-        _revocations = new Revocations(_authority.Own, lists);
+        _revocations = new Revocations(_keys.Roots, lists);
         _revocations.AddIndex(folder.OpenSslIndex.ReadOrEmpty(), now);
-        _issued = folder.ReadCertificates().Where(_authority.HasIssued).ToLookup(Holder.NameOf, StringComparer.Ordinal);
+        _issued = folder.ReadCertificates().Where(HasIssued).ToLookup(Holder.NameOf, StringComparer.Ordinal);
         CheckRecords();
     }
 
     /// <summary>The CA's common name.</summary>
     public string Name => Holder.NameOf(_authority.Own);
+
+    public DateTimeOffset Expiry => _authority.Expiry;
 
     /// <summary>Makes a CA, an empty revocation list and the cluster secret.</summary>
     /// <param name="secret">Null: a random one.</param>
@@ -89,16 +92,84 @@ internal sealed class Issuer
         return Write(holder.WithHosts(hosts), days, nodePath, overwrites: false);
     }
 
-    /// <returns>The number of the name's certificates, which are all revoked now.</returns>
-    public int Revoke(string name)
+    /// <returns>The name's certificates, which are all revoked now.</returns>
+    public X509Certificate2[] Revoke(string name)
     {
         var all = CertificatesOf(name);
         foreach (var certificate in all) _revocations.Add(certificate, _now);
         SaveSharedFiles();
-        return all.Length;
+        return all;
+    }
+
+    /// <summary>The CA's certificates, and then the issued ones by name, oldest first.</summary>
+    public IEnumerable<(string Role, X509Certificate2 Certificate, string State)> List()
+    {
+        yield return ("CA", _authority.Own, Expiry < _now ? "expired" : "current");
+        if (_keys.Former is { } former) yield return ("CA", former.Own, OldKey);
+        foreach (var certificate in _issued.OrderBy(name => name.Key, StringComparer.Ordinal).SelectMany(all => all))
+            yield return (TlsSettings.UnitOf(certificate), certificate, StateOf(certificate));
+    }
+
+    /// <summary>Signs the CA's key again.</summary>
+    /// <returns>The new expiry.</returns>
+    public DateTimeOffset Extend()
+    {
+        DemandRoot();
+        using var extended = _authority.Extend();
+        _keys.Replace(_folder.Authority, [extended, .. _keys.Roots.Skip(1)]);
+        // The revocation list ends with the CA.
+        new Issuer(_folder, _now).SaveSharedFiles(signsAgain: true);
+        return new DateTimeOffset(extended.NotAfter);
+    }
+
+    /// <summary>Gives the CA a new key. The former one stays trusted until <see cref="Retire"/>.</summary>
+    public void Rekey()
+    {
+        DemandRoot();
+        if (_keys.Former is not null)
+        {
+            // An interrupted command may have left the holders without the new root.
+            SaveSharedFiles();
+            throw new UsageException("the CA has a new key already: finish with 'dynamo credentials ca retire' first");
+        }
+        var (root, key) = _authority.WithNewKey();
+        _folder.FormerKey.Write(_folder.AuthorityKey.Read().Bytes);
+        _folder.AuthorityKey.Write(key);
+        _keys.Replace(_folder.Authority, [root, _authority.Own]);
+        new Issuer(_folder, _now).SaveSharedFiles();
+    }
+
+    /// <summary>Removes the former key, its root and its revocation list.</summary>
+    public void Retire()
+    {
+        if (_keys.Former is null) throw new UsageException("the CA has no former key: 'dynamo credentials ca rekey' comes first");
+        string[] left = [.. _issued.Where(name => StateOf(name.Last()) == OldKey).Select(name => name.Key)];
+        if (left.Length > 0)
+            throw new UsageException($"these names still depend on the former key: {string.Join(", ", left)}. Renew or revoke them first");
+        // The CA's own files come last, so that an interrupted command can be repeated.
+        _folder.Revoked.Write(_revocations.ToPem([_authority]));
+        _folder.UpdateHolders();
+        foreach (var file in _folder.HeldAuthorities().Append(_folder.Authority)) _keys.Replace(file, [_authority.Own]);
+        File.Delete(_folder.FormerKey.Path);
     }
 
     public string CredentialOf(Holder holder) => Credentials.OfCertificate(Name, holder.Name);
+
+    private bool HasIssued(X509Certificate2 certificate) => _keys.All.Any(key => key.HasIssued(certificate));
+
+    private string StateOf(X509Certificate2 certificate)
+    {
+        if (_revocations.Contains(certificate)) return "revoked";
+        if (new DateTimeOffset(certificate.NotAfter) < _now) return "expired";
+        if (!ReferenceEquals(certificate, _issued[Holder.NameOf(certificate)].Last())) return "renewed";
+        return _keys.Former?.HasIssued(certificate) == true ? OldKey : "current";
+    }
+
+    private void DemandRoot()
+    {
+        if (!Authorities.IsRoot(_authority.Own))
+            throw new UsageException($"{Name} is an intermediate CA: get its new certificate from {_authority.Own.Issuer}");
+    }
 
     private X509Certificate2[] CertificatesOf(string name) => _issued.Contains(name) ? [.. _issued[name]]
         : throw new UsageException($"no PEM file in {_folder.Root} has a certificate of this CA for the name '{name}'");
@@ -109,7 +180,7 @@ internal sealed class Issuer
         var recorded = _issued.SelectMany(all => all).Select(issued => issued.Thumbprint).ToHashSet(StringComparer.Ordinal);
         foreach (var file in _folder.HeldCertificates())
         {
-            if (Pem.CertificatesIn(file.Read()).Where(_authority.HasIssued).All(held => recorded.Contains(held.Thumbprint)))
+            if (Pem.CertificatesIn(file.Read()).Where(HasIssued).All(held => recorded.Contains(held.Thumbprint)))
                 continue;
             throw new UsageException($"{_folder.Issued.Path} is missing or outdated: restore it, and append "
                 + $"{file.Path} if it still lacks that certificate");
@@ -120,6 +191,11 @@ internal sealed class Issuer
 
     private X509Certificate2 Write(Holder holder, int days, string? nodePath, bool overwrites)
     {
+        if (_authority.Expiry <= _now)
+        {
+            throw new UsageException(
+                $"{_folder.Authority.Path} expired on {_authority.Expiry.UtcDateTime:yyyy-MM-dd}: run 'dynamo credentials ca extend'");
+        }
         nodePath ??= _folder.NodePathOf(holder) ?? CredentialText.DefaultNodePath;
         var secret = _folder.Secret.Exists ? CredentialText.SecretIn(_folder.Secret.Read()) : null;
         var certificate = _authority.Sign(holder, days);
@@ -141,9 +217,10 @@ internal sealed class Issuer
         }
     }
 
-    private void SaveSharedFiles()
+    private void SaveSharedFiles(bool signsAgain = false)
     {
-        if (_revocations.IsChanged) _folder.Revoked.Write(_revocations.ToPem(_authority));
-        _folder.UpdateNodes();
+        if (signsAgain || _revocations.IsChanged) _folder.Revoked.Write(_revocations.ToPem(_keys.All));
+        _folder.UpdateHolders();
+        foreach (var file in _folder.HeldAuthorities()) _keys.Replace(file, _keys.Roots);
     }
 }

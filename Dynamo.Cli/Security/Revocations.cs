@@ -10,21 +10,21 @@ namespace Dynamo.Cli.Security;
 /// <summary>A CA's revocations, and the lists of other CAs that share their file.</summary>
 internal sealed class Revocations
 {
-    private readonly X509Certificate2? _authority;
+    private readonly X509Certificate2[] _authority;
     private readonly Dictionary<BigInteger, DateTimeOffset> _revokedAt = [];
     private readonly List<byte[]> _foreign = [];
     private BigInteger _number;
 
-    /// <param name="authority">The CA's certificate. Null: all lists are those of other CAs.</param>
+    /// <param name="authority">The CA's certificate for each of its keys. Empty: all lists are those of other CAs.</param>
     /// <param name="lists">A PEM file of revocation lists. Null: there is none yet.</param>
     /// <exception cref="CryptographicException">The file is malformed.</exception>
-    public Revocations(X509Certificate2? authority, FileContent? lists)
+    public Revocations(X509Certificate2[] authority, FileContent? lists)
     {
         _authority = authority;
         if (lists is not null) AddLists(lists);
     }
 
-    /// <summary>The file lacks a revocation, or has no list of this CA.</summary>
+    /// <summary>The file lacks a revocation, or a list for a key of this CA.</summary>
     public bool IsChanged { get; private set; } = true;
 
     public bool Contains(X509Certificate2 certificate) => _revokedAt.ContainsKey(SerialOf(certificate));
@@ -35,12 +35,12 @@ internal sealed class Revocations
     public void Add(X509Certificate2 certificate, DateTimeOffset now) =>
         IsChanged |= _revokedAt.TryAdd(SerialOf(certificate), now);
 
-    /// <summary>The file's new text: one newly signed list of this CA, and the others unchanged.</summary>
-    public string ToPem(Authority signer)
+    /// <summary>The file's new text: this CA's revocations, signed anew by each of its keys, and the other lists.</summary>
+    public string ToPem(IEnumerable<Authority> signers)
     {
         var own = new CertificateRevocationListBuilder();
         foreach (var (serial, time) in _revokedAt) own.AddEntry(serial.ToByteArray(isBigEndian: true), time);
-        var lists = _foreign.Prepend(signer.Sign(own, _number + 1));
+        var lists = signers.Select(signer => signer.Sign(own, _number + 1)).Concat(_foreign);
         return string.Concat(lists.Select(list => PemEncoding.WriteString(RevocationList.Label, list) + "\n"));
     }
 
@@ -56,7 +56,7 @@ internal sealed class Revocations
             foreach (var list in lists)
             {
                 // Only the signature tells, because the CA of another site may have the same subject.
-                if (_authority is not null && RevocationList.IsSignedBy(list, _authority)) AddList(list);
+                if (_authority.Any(key => RevocationList.IsSignedBy(list, key))) AddList(list);
                 else _foreign.Add(list);
             }
         }
@@ -64,7 +64,7 @@ internal sealed class Revocations
         {
             throw new CryptographicException($"{file.Path} has an unusable revocation list: {e.Message}", e);
         }
-        IsChanged = _foreign.Count == lists.Count;
+        IsChanged = !_authority.All(key => lists.Exists(list => RevocationList.IsSignedBy(list, key)));
     }
 
     // RFC 5280, section 5.1: a version, the algorithm, the issuer and two times precede the optional entries.

@@ -38,7 +38,49 @@ internal sealed class TokenFile
         Holder.CheckName(name);
         if (name.Any(char.IsWhiteSpace)) throw new UsageException("a token's name must have no spaces");
         if (RemoveLines(name) > 0 && !replaces)
-            throw new UsageException($"there is a token {name}: add --force to replace it");
+            throw new UsageException($"there is a token {name}: rotate it, or add --force to replace it at once");
+        return Append(role, name, lastDay);
+    }
+
+    public static string RoleOf(AccessToken token) => token.Role == AccessRole.Admin ? "admin" : "client";
+
+    /// <returns>Null: the token never expires.</returns>
+    public static DateOnly? LastDayOf(AccessToken token) =>
+        token.Expiry == DateTimeOffset.MaxValue ? null : DateOnly.FromDateTime(token.Expiry.UtcDateTime).AddDays(-1);
+
+    /// <summary>The name's last token in the file.</summary>
+    // The error does not quote the name: a token may have been pasted in its place.
+    public AccessToken NewestOf(string name) => All.LastOrDefault(token => token.Name == name)
+        ?? throw new UsageException($"{_folder.Tokens.Path} has no token of that name");
+
+    /// <summary>Adds a token with the role of the name's newest. The earlier ones stay valid.</summary>
+    /// <inheritdoc cref="Add"/>
+    public string Rotate(string name, DateOnly? lastDay) => Append(RoleOf(NewestOf(name)), name, lastDay);
+
+    /// <summary>Removes all tokens of a name but the newest.</summary>
+    public void Retire(string name)
+    {
+        NewestOf(name);
+        var old = Enumerable.Range(0, _lines.Count).Where(i => IsOf(name, _lines[i])).SkipLast(1).ToArray();
+        if (old.Length == 0) throw new UsageException($"{name} has only one token: rotate it first");
+        foreach (var i in old.OrderDescending()) _lines.RemoveAt(i);
+        Save();
+    }
+
+    /// <summary>Removes all tokens of a name.</summary>
+    public void Remove(string name)
+    {
+        NewestOf(name);
+        RemoveLines(name);
+        Save();
+    }
+
+    private static bool IsOf(string name, string line) => TokenList.Parse([line]).All.Any(token => token.Name == name);
+
+    private int RemoveLines(string name) => _lines.RemoveAll(line => IsOf(name, line));
+
+    private string Append(string role, string name, DateOnly? lastDay)
+    {
         var token = RandomNumberGenerator.GetHexString(64, lowercase: true);
         var expiry = lastDay?.ToString("O") ?? "never";
         _lines.Add($"{role} {expiry} {name} {Convert.ToHexStringLower(TokenList.HashOf(token))}");
@@ -46,20 +88,9 @@ internal sealed class TokenFile
         return token;
     }
 
-    /// <summary>Removes all tokens of a name.</summary>
-    public void Remove(string name)
-    {
-        // The error does not quote the name: a token may have been pasted in its place.
-        if (RemoveLines(name) == 0) throw new UsageException($"{_folder.Tokens.Path} has no token of that name");
-        Save();
-    }
-
-    private int RemoveLines(string name) =>
-        _lines.RemoveAll(line => TokenList.Parse([line]).All.Any(token => token.Name == name));
-
     private void Save()
     {
         _folder.WriteTokens(string.Concat(_lines.Select(line => $"{line}\n")));
-        _folder.UpdateNodes();
+        _folder.UpdateHolders();
     }
 }

@@ -13,7 +13,7 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Cli.Tests;
 
-public sealed class CredentialsTests : IDisposable
+public sealed partial class CredentialsTests : IDisposable
 {
     private readonly TempFolder _folder = new();
 
@@ -72,7 +72,7 @@ public sealed class CredentialsTests : IDisposable
     [InlineData(false, @"export DYNAMO_TLS_CERTIFICATE='it'\''s $HOME'")]
     [InlineData(true, "$env:DYNAMO_TLS_CERTIFICATE = 'it''s $HOME'")]
     public void A_path_stays_text_in_a_client_s_variables(bool isPowerShell, string line) =>
-        Assert.Contains(line, CredentialText.ClientSettings("it's $HOME", "ca", isPowerShell), StringComparison.Ordinal);
+        Assert.Contains(line, CredentialText.ClientSettings("it's $HOME", "ca", "crl", isPowerShell), StringComparison.Ordinal);
 
     [Fact]
     public void A_renewal_keeps_the_subject_the_hosts_and_edited_settings()
@@ -175,6 +175,11 @@ public sealed class CredentialsTests : IDisposable
     [InlineData("token add client 'a b'", "no spaces")]
     [InlineData("token add client a --expires 2020-01-01", "is in the past")]
     [InlineData("token add client a --expires 1/2/2999", "neither a date")]
+    [InlineData("token rotate nobody", "has no token of that name")]
+    [InlineData("token rotate ops --expires 2020-01-01", "is in the past")]
+    [InlineData("token retire nobody", "has no token of that name")]
+    [InlineData("token retire ops", "ops has only one token")]
+    [InlineData("ca retire", "the CA has no former key")]
     [InlineData("token remove nobody", "has no token of that name")]
     public void A_refused_command_names_the_cause_and_changes_nothing(string line, string cause)
     {
@@ -330,12 +335,14 @@ public sealed class CredentialsTests : IDisposable
         Assert.All(Files().Keys, file => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file)));
     }
 
-    private static string RunIn(string folder, params string[] words)
+    private static string RunIn(string folder, params string[] words) => RunIn(folder, TextWriter.Null, words);
+
+    private static string RunIn(string folder, TextWriter errors, string[] words)
     {
         var parsed = Invocation.Parse(CommandTree.Create(), ["credentials", .. words, "--folder", folder]);
         Assert.Empty(parsed.Errors);
         using var output = new StringWriter { NewLine = "\n" };
-        parsed.Invoke(new InvocationConfiguration { EnableDefaultExceptionHandler = false, Output = output, Error = TextWriter.Null });
+        parsed.Invoke(new InvocationConfiguration { EnableDefaultExceptionHandler = false, Output = output, Error = errors });
         return output.ToString();
     }
 
