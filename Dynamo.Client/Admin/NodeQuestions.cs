@@ -198,7 +198,7 @@ internal sealed class NodeQuestions(ActorSystem system)
         }
         catch (AskTimeoutException)
         {
-            throw DynamoUnavailableException.NoAnswer([node], timeout);
+            throw CertificateExpiry.Explain(system, DynamoUnavailableException.NoAnswer([node], timeout));
         }
     }
 }

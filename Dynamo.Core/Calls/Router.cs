@@ -44,6 +44,9 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     /// <summary>Which nodes answer this client slowly. Going around a stall costs a client nothing, so it does that early.</summary>
     internal NodeLags Lags { get; } = new(probeTimeout, stallFactor: 1);
 
+    /// <summary>A node that gets requests only if no other does, because the client is about to reconnect to it.</summary>
+    internal NodeId? Avoided { get; set; }
+
     /// <summary>The cluster is known, and none of its members answers this client.</summary>
     public bool IsAlone => State is { } state && !state.Present.Any(m => Reach.Answers(m.Id));
 
@@ -183,7 +186,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     private NodeId? AnsweringOutside(ClusterState state, ImmutableArray<NodeId> tried)
     {
         foreach (var member in state.Present)
-            if (Reach.Answers(member.Id) && !tried.Contains(member.Id) && !_stopping.Contains(member.Id)) return member.Id;
+            if (Reach.Answers(member.Id) && !tried.Contains(member.Id) && RankOf(member.Id) != Stopping) return member.Id;
         return null;
     }
 
@@ -213,7 +216,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     // its turn.
     private int RankOf(NodeId node)
     {
-        if (_stopping.Count > 0 && _stopping.Contains(node)) return Stopping;
+        if (node == Avoided || (_stopping.Count > 0 && _stopping.Contains(node))) return Stopping;
         var isDoubted = IsDoubted(node);
         if (Reach.Answers(node)) return isDoubted ? Doubted : Best;
         var failures = Reach.Failures(node);
