@@ -45,6 +45,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     // Cached to avoid a delegate allocation per request.
     private readonly Func<NodeId, Backlog> _backlogOf;
     private readonly PoolStarvation _starvation;
+    private readonly CertificateRenewal _renewal;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private TimeSpan _refreshInterval;
     private int _idleSweeps;
@@ -60,6 +61,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _hedges = new HedgedReads(options);
         _cluster = new ClusterAccess((ExtendedActorSystem)Context.System, options, random, Self);
         _attempts = new Attempts(_cluster, _outbox, ReplyAddresses.Of(Context.System).NextCounterStart());
+        _renewal = new CertificateRenewal(Context.System, _cluster, _attempts, options, Self);
         _router = _cluster.Router;
         _backlogOf = _outbox.BacklogOf;
     }
@@ -86,6 +88,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     // Runs at a restart too: the restarted proxy knows none of these calls, so nobody else would answer them.
     protected override void PostStop()
     {
+        _renewal.Stop();
         _completions.Close();
         foreach (var call in _completions.TakeSubmitted().Union(_calls.All).ToArray())
         {
@@ -153,7 +156,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private void BeginWaiting()
     {
         var now = Now;
-        while (_queue.TryTake(now, out var call, out var isLate))
+        while (!_renewal.HoldsCalls && _queue.TryTake(now, out var call, out var isLate))
         {
             if (!_calls.Contains(call)) continue;
             if (call.Cancellation.IsCancellationRequested) End(call, new OperationCanceledException(call.Cancellation));
@@ -309,6 +312,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         if (due is not null && _router.HasNoRing) _cluster.AskDirectory(now);
         _queue.Tick(now);
         _cluster.Probe(now);
+        _renewal.Tick(now);
         if (_completions.Unblock()) OnCallsSubmitted();
         if (_calls.Count > 0 || _completions.HasBacklog) LeaveIdle();
         else if (++_idleSweeps == SweepsUntilIdle) Timers.StartPeriodicTimer("sweep", Due.Sweep, IdleSweepInterval);
@@ -352,7 +356,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private void End(Call call, Exception reason)
     {
-        call.EndWith(_starvation.Explain(reason, call));
+        call.EndWith(_starvation.Explain(CertificateExpiry.Explain(Context.System, reason), call));
         End(call);
     }
 
