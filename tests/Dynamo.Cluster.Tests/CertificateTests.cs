@@ -1,17 +1,16 @@
-using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
-using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Configuration;
 using Dynamo.Client;
 using Dynamo.Protocol;
+using static Dynamo.Cluster.Tests.SecurityPage;
 
 namespace Dynamo.Cluster.Tests;
 
 /// <summary>docs/operate/security.md: its certificates and its configuration, and what each role may do then.</summary>
 [Collection(Crowd.Nodes)]
-public sealed partial class CertificateTests : IDisposable
+public sealed class CertificateTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
     private readonly Cli _dynamo = new();
@@ -41,6 +40,23 @@ public sealed partial class CertificateTests : IDisposable
     }
 
     [Fact]
+    public async Task A_certificate_of_another_CA_fails_the_check_and_a_start_warns_of_it()
+    {
+        await PasteAsync($"""
+            {Block("credentials init")}
+            dynamo credentials init --folder staging
+            dynamo credentials issue node n1 --host n1.example.org --folder staging
+            cp staging/nodes/n1/node.p12 credentials/nodes/n1
+            """);
+        const string fault = "ssl.certificate will be refused by other nodes: no trusted authority has signed it";
+        await _node.StartAsync(SettingsIn("credentials"));
+        await _node.AwaitLineAsync(fault);
+        var check = await _dynamo.PasteAsync($"'{Programs.Host}' --check --config '{_node.At("node.conf")}'");
+        Assert.Equal((2, ""), (check.Status, check.Output));
+        Assert.Contains(fault, check.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_CA_that_OpenSSL_made_is_adopted_with_its_revocations()
     {
         await PasteAsync("""
@@ -60,7 +76,13 @@ public sealed partial class CertificateTests : IDisposable
             dynamo credentials revoke shop --folder .
             verify="openssl verify -CAfile authority.pem -CRLfile nodes/n1/revoked.pem -crl_check"
             $verify -x509_strict nodes/n1/certificate.pem
-            for file in old.pem shop.pem clients/shop/certificate.pem; do $verify $file 2>&1 | grep 'certificate revoked'; done
+            for step in "ca extend" "ca rekey"; do
+              dynamo credentials $step --folder .
+              $verify -x509_strict nodes/n1/certificate.pem
+              for file in old.pem shop.pem clients/shop/certificate.pem; do $verify $file 2>&1 | grep 'certificate revoked'; done
+            done
+            dynamo credentials renew n1 --folder .
+            $verify -x509_strict nodes/n1/certificate.pem
             """);
     }
 
@@ -131,14 +153,7 @@ public sealed partial class CertificateTests : IDisposable
             """;
     }
 
-    private async Task PasteAsync(string lines)
-    {
-        var outcome = await _dynamo.PasteAsync($$"""
-            dynamo() { "{{_dynamo.Program}}" "$@"; }
-            {{lines}}
-            """);
-        Assert.True(outcome.Status == 0, outcome.Errors);
-    }
+    private Task<string> PasteAsync(string lines) => SecurityPage.PasteAsync(_dynamo, lines);
 
     private string NodeFolderIn(string credentials) => $"{_dynamo.Folder.Replace('\\', '/')}/{credentials}/nodes/n1";
 
@@ -166,13 +181,4 @@ public sealed partial class CertificateTests : IDisposable
         await system.Terminate();
         return answer;
     }
-
-    /// <summary>The page's first block of code that has this text.</summary>
-    private static string Block(string text) => Blocks().Matches(File.ReadAllText(Page()))
-        .Select(match => match.Groups[2].Value).First(block => block.Contains(text, StringComparison.Ordinal));
-
-    private static string Page([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "operate", "security.md");
-
-    [GeneratedRegex(@"^```(\w*)\n(.*?)^```$", RegexOptions.Multiline | RegexOptions.Singleline)]
-    private static partial Regex Blocks();
 }
