@@ -16,8 +16,11 @@ internal sealed class CertificateWatch(Func<SslStreamCertificateContext> served,
     public static TimeSpan LeftOf(SslStreamCertificateContext chain) => LeftOf(FirstToExpire(chain));
 
     /// <summary>"expires on" or "expired on", and the time.</summary>
-    public static string ExpiryOf(X509Certificate2 certificate) => FormattableString.Invariant(
-        $"{(LeftOf(certificate) < TimeSpan.Zero ? "expired" : "expires")} on {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC");
+    public static string ExpiryOf(X509Certificate2 certificate)
+    {
+        var verb = LeftOf(certificate) < TimeSpan.Zero ? "expired" : "expires";
+        return FormattableString.Invariant($"{verb} on {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC");
+    }
 
     /// <summary>Looks once a day.</summary>
     public async Task Run(CancellationToken stopping)

@@ -18,9 +18,13 @@ public sealed partial class CredentialsTests
         Run("issue", "admin", "ops");
         Run("revoke", "ops");
         var before = Files();
-        var rows = Run("list").TrimEnd().Split('\n').Select(row => row.Split("  ", StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
+        var rows = Run("list").TrimEnd().Split('\n')
+            .Select(row => row.Split("  ", StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
         Assert.Equal(
-            [$"CA current {CommonName(At("authority.pem"))}", "node@east renewed n1", "node@east current n1", "client expired old job", "admin revoked ops"],
+            [
+                $"CA current {CommonName(At("authority.pem"))}", "node@east renewed n1", "node@east current n1",
+                "client expired old job", "admin revoked ops",
+            ],
             rows.Select(row => $"{row[0]} {row[2]} {row[3]}"));
         Assert.Equal($"{Certificate("nodes", "n1").NotAfter.ToUniversalTime():yyyy-MM-dd}", rows.ElementAt(2)[1]);
         Assert.Equal(before, Files());
@@ -177,7 +181,8 @@ public sealed partial class CredentialsTests
         return errors.ToString();
     }
 
-    private X509Certificate2[] Roots(params string[] holder) => Pem.CertificatesIn(new PrivateFile(At([.. holder, "authority.pem"])).Read());
+    private X509Certificate2[] Roots(params string[] holder) =>
+        Pem.CertificatesIn(new PrivateFile(At([.. holder, "authority.pem"])).Read());
 
     private string? FaultOfNode() =>
         NodeCertificate.FaultOf(SocketTransport.ReadFiles(ConfigOf(At("nodes", "n1")).GetConfig("akka.remote.dot-netty.tcp"))!);

@@ -137,7 +137,8 @@ public sealed class CredentialLifeTests(ITestOutputHelper output) : IDisposable
     // Each file is replaced atomically, as rsync does.
     private void CopyFolders()
     {
-        var folders = Directory.GetDirectories(At("credentials", "nodes")).Concat(Clients.Select(name => At("credentials", "clients", name)));
+        var folders = Directory.GetDirectories(At("credentials", "nodes"))
+            .Concat(Clients.Select(name => At("credentials", "clients", name)));
         foreach (var folder in folders)
         {
             var target = Directory.CreateDirectory(At(Path.GetFileName(folder))).FullName;
@@ -158,7 +159,8 @@ public sealed class CredentialLifeTests(ITestOutputHelper output) : IDisposable
     };
 
     private string AdminCommand(string command, string holder) => $"""
-        export DYNAMO_TLS_CERTIFICATE={holder}/client.p12 DYNAMO_TLS_AUTHORITIES={holder}/authority.pem DYNAMO_TLS_REVOKED={holder}/revoked.pem
+        export DYNAMO_TLS_CERTIFICATE={holder}/client.p12 DYNAMO_TLS_AUTHORITIES={holder}/authority.pem
+        export DYNAMO_TLS_REVOKED={holder}/revoked.pem
         "{_dynamo.Program}" admin {command} --contact {_nodes[0].Address}
         """;
 

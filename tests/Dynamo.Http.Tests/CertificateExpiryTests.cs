@@ -42,8 +42,10 @@ public sealed class CertificateExpiryTests : IAsyncLifetime, IDisposable
         {
             // A second client shares the connection, and must be drained too.
             await using var second = DynamoClient.In(client.Actors, OptionsOf("unused", Day));
-            Assert.StartsWith("the certificate of the client cert:authority/till expires on", Assert.Single(Warnings), StringComparison.Ordinal);
-            Assert.Equal((5, true), (await DaysLeftAsync("client_certificate", "till"), await DaysLeftAsync("authority", "authority") > 360));
+            Assert.StartsWith(
+                "the certificate of the client cert:authority/till expires on", Assert.Single(Warnings), StringComparison.Ordinal);
+            Assert.Equal(5, await DaysLeftAsync("client_certificate", "till"));
+            Assert.InRange(await DaysLeftAsync("authority", "authority") ?? 0, 365, 366);
 
             _authority.Issue("till", "client", 50 * Day);
             await Task.WhenAll(new[] { client, second }.SelectMany(one => Enumerable.Range(0, 8).Select(async writer =>

@@ -14,7 +14,8 @@ public sealed class CertificateFitnessTests : IDisposable
     private const string Any = "2.5.29.37.0";
     private const string NoClient = "its extended key usage lacks clientAuth";
     private const string Neither = "its extended key usage has neither serverAuth nor clientAuth";
-    private const string NoRoot = "ssl.authorities has the intermediate CA CN=issuing without its root: add the certificate of CN=authority";
+    private const string NoRoot =
+        "ssl.authorities has the intermediate CA CN=issuing without its root: add the certificate of CN=authority";
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
     private readonly TestAuthority _root = new();
 
@@ -121,7 +122,7 @@ public sealed class CertificateFitnessTests : IDisposable
         using var unused = new TestAuthority("unused", root: null);
         var request = new CertificateRequest(_root.Own.SubjectName, _root.Own.GetECDsaPrivateKey()!, HashAlgorithmName.SHA256);
         foreach (var extension in _root.Own.Extensions) request.CertificateExtensions.Add(extension);
-        using var extended = request.CreateSelfSigned(_root.Own.NotBefore, _root.Own.NotAfter.AddYears(5));
+        using var extended = request.CreateSelfSigned(new(_root.Own.NotBefore), new(_root.Own.NotAfter.AddYears(5)));
         File.AppendAllText(_root.PemFile, $"\n{unused.Own.ExportCertificatePem()}\n{extended.ExportCertificatePem()}");
         var (name, root) = Assert.Single(new CertificatesInUse(Settings(_root.Hocon("node")), () => []).Roots());
         Assert.Equal(("authority", extended.NotAfter), (name, root.NotAfter));
