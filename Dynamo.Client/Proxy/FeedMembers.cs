@@ -120,6 +120,7 @@ internal sealed class FeedMembers(
     {
         stop.ThrowIfCancellationRequested();
         if (to is not { } node || !Directory.State.Members.TryGetValue(node, out Member? known)) return null;
+        var sentAt = Now;
         try
         {
             var target = NodePaths.Of(system, node, known.Address, NodePaths.Feeds);
@@ -129,6 +130,10 @@ internal sealed class FeedMembers(
             var response = await system.Outside(ask).ConfigureAwait(false);
             _heardAt[node] = Now;
             return response;
+        }
+        catch (AskTimeoutException) when (Reconnects.Of(system)?.HasMovedSince(known.Address, sentAt) == true)
+        {
+            return await SendAsync(to, request, timeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {

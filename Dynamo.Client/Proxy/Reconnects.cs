@@ -19,6 +19,7 @@ internal sealed partial class Reconnects(ActorSystem system, CertificatesInUse c
     private readonly CertificateMove _move = new();
     private readonly HashSet<object> _proxies = [];
     private readonly HashSet<object> _released = [];
+    private readonly Dictionary<NodeAddress, TimeSpan> _movedAt = [];
     private Task<bool> _isAccepted = Task.FromResult(false);
 
     /// <summary>Null: the system has no TLS.</summary>
@@ -29,6 +30,12 @@ internal sealed partial class Reconnects(ActorSystem system, CertificatesInUse c
     public void Remove(object proxy)
     {
         lock (_lock) _proxies.Remove(proxy);
+    }
+
+    /// <summary>Whether a new connection may have lost a message that no proxy sent, such as a feed's long poll.</summary>
+    public bool HasMovedSince(NodeAddress node, TimeSpan time)
+    {
+        lock (_lock) return _movedAt.GetValueOrDefault(node, TimeSpan.MinValue) >= time;
     }
 
     /// <summary>Advances the move, given where a proxy's cluster has members and where it has calls in flight.</summary>
@@ -47,6 +54,7 @@ internal sealed partial class Reconnects(ActorSystem system, CertificatesInUse c
             if (_move.Phase == MovePhase.Dialling && certificates.Connections.Any(c => IsToNode(c) && c.IsAccepted))
             {
                 Moved(logger, _move.Node);
+                _movedAt[_move.Node] = now;
                 _move.Advance(now);
             }
             if (_move.TryBegin(outdated.Select(AddressOf).Where(isMember), now)) StartCheck();

@@ -3,6 +3,7 @@ using System.Globalization;
 using Akka.Actor;
 using Dynamo.Actors.Access;
 using Dynamo.Client;
+using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
 using Dynamo.Remoting;
 using Dynamo.Remoting.Tests.Support;
@@ -11,7 +12,9 @@ using Dynamo.Tests.Support;
 namespace Dynamo.Http.Tests;
 
 /// <summary>Certificates that expire, are renewed or are replaced by wrong ones, at a single node over real TLS.</summary>
+/// <remarks>The nodes of one process share their metrics, which end with the first node that stops.</remarks>
 [Trait("Level", "Gate")]
+[Collection(nameof(Alone))]
 public sealed class CertificateExpiryTests : IAsyncLifetime, IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
@@ -48,18 +51,30 @@ public sealed class CertificateExpiryTests : IAsyncLifetime, IDisposable
             Assert.InRange(await DaysLeftAsync("authority", "authority") ?? 0, 365, 366);
 
             _authority.Issue("till", "client", 50 * Day);
-            await Task.WhenAll(new[] { client, second }.SelectMany(one => Enumerable.Range(0, 8).Select(async writer =>
-            {
-                var key = $"{Guid.NewGuid()}";
-                await UntilAsync(async () =>
-                {
-                    await one.OverwriteAsync(key, new byte[1]);
-                    return Warnings.Length == 0;
-                });
-            })));
-            await UntilAsync(async () => await DaysLeftAsync("client_certificate", "till") == 50);
+            await Task.WhenAll(WriteUntilMovedAsync(client, "till"), WriteUntilMovedAsync(second, "till"));
+            Assert.Empty(Warnings);
         }
         await UntilAsync(async () => await DaysLeftAsync("client_certificate", "till") is null);
+    }
+
+    [LinuxFact]
+    public async Task A_watcher_outlives_the_move_to_a_renewed_certificate()
+    {
+        var (operating, timeout) = (OptionsOf("ops", 50 * Day, "admin"), TimeSpan.FromSeconds(5));
+        await using (var admin = DynamoAdmin.Open(operating))
+            await admin.SetFeedAsync(operating.Contacts[0], "shop", TimeSpan.FromHours(1), Limit);
+        await using var writer = await DynamoClient.ConnectAsync(operating);
+        // One lost message uses up the timeout.
+        await using var client = DynamoClient.Create(OptionsOf("screen", Day) with { Timeout = timeout, AttemptTimeout = timeout });
+        var last = new DynamoKey("last", "shop");
+        var watching = client.WatchAsync(new("shop")).AnyAsync(page => page.Changes.Any(change => change.Key.Equals(last))).AsTask();
+        await UntilAsync(async () => await DaysLeftAsync("client_certificate", "screen") == 1);
+
+        _authority.Issue("screen", "client", 50 * Day);
+        await WriteUntilMovedAsync(writer, "screen");
+        await writer.OverwriteAsync(last, new byte[1]);
+
+        Assert.True(await watching.WaitAsync(Limit));
     }
 
     [LinuxFact]
@@ -100,6 +115,17 @@ public sealed class CertificateExpiryTests : IAsyncLifetime, IDisposable
         while (!await holds()) Assert.True(waited.Elapsed < Limit, "the condition does not hold in time");
     }
 
+    /// <summary>Keeps puts in flight until the named client has a certificate of 50 days. They are not resent.</summary>
+    private async Task WriteUntilMovedAsync(DynamoClient writer, string name)
+    {
+        var moved = UntilAsync(async () => await DaysLeftAsync("client_certificate", name) == 50);
+        await Task.WhenAll(Enumerable.Range(0, 32).Select(async _ =>
+        {
+            while (!moved.IsCompleted) await writer.PutAsync(new($"{Guid.NewGuid()}", "shop"), new byte[1], DynamoContext.None);
+        }));
+        await moved;
+    }
+
     /// <returns>Null: the metric has no such series.</returns>
     private async Task<int?> DaysLeftAsync(string metric, string name)
     {
@@ -111,10 +137,10 @@ public sealed class CertificateExpiryTests : IAsyncLifetime, IDisposable
         return (int)Math.Round(seconds / Day.TotalSeconds);
     }
 
-    private DynamoClientOptions OptionsOf(string name, TimeSpan lifetime) => new()
+    private DynamoClientOptions OptionsOf(string name, TimeSpan lifetime, string role = "client") => new()
     {
         Contacts = [new NodeAddress("127.0.0.1", ((ExtendedActorSystem)_node.Actors).Provider.DefaultAddress.Port ?? 0)],
         Timeout = TimeSpan.FromSeconds(20),
-        Tls = new(_authority.Issue(name, "client", lifetime), Authorities: _authority.PemFile),
+        Tls = new(_authority.Issue(name, role, lifetime), Authorities: _authority.PemFile),
     };
 }
