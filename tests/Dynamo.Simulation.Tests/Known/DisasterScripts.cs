@@ -24,6 +24,25 @@ internal static class DisasterScripts
         site.Cluster.World.Network.Heal();
     });
 
+    /// <summary>One node starts on a marked copy before any key was deleted. Later another is rolled back to that time.</summary>
+    public static SimulationRun RollBackAfterEarlyCopy()
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        var (copied, rolledBack) = (run.Nodes[0], run.Nodes[1]);
+        var (copy, snapshot) = (copied.Disk.Copy(isMarked: true), rolledBack.Disk.Copy(isMarked: false));
+        run.Cluster.Hazards.Add(Hazard.CopyBeforeFirstRollCall);
+        run.Cluster.SwapDisks([copied], _ => copy());
+        run.Pass(10);
+        var key = new Key(Workload.Plain, "k");
+        run.Put(key);
+        run.Await(run.Cluster.Client("deleter", resendsPuts: false).RemoveAsync(new Client.DynamoKey(key.Name, key.Bucket)));
+        run.Pass(30);
+
+        run.Cluster.SwapDisks([rolledBack], _ => snapshot());
+        run.Pass(10);
+        return run.Summary([]);
+    }
+
     /// <summary>One empty store is lost too. The other hears that it is suspected before it gets its cluster's state.</summary>
     public static SimulationRun LoseNewDiskInPartition() => LoseTwoDisks((site, lost) =>
     {

@@ -28,6 +28,11 @@ internal static class KnownFaults
         // A plain put is spread before its coordinator's sync, and a comparison waits for no replica's sync.
         new("refill-misses-put-beside-two-slow-disks", HungDiskCourses.PutBesideTwoSlowDisks,
             Breaks(Hazard.RefillBesideTwoSlowDisks, Rule.StrictQuorums)),
+
+        // A peer without a roll call looks like another copy, so the copy begins a recovery in a running cluster.
+        new("copy-before-the-first-roll-call-begins-a-recovery", DisasterScripts.RollBackAfterEarlyCopy, (found, world) =>
+            Breaks(Hazard.CopyBeforeFirstRollCall, Rule.RecoveryHolds, Rule.Convergence)(found, world)
+            && world.RefusedHistories.Count > 0),
     ];
 
     /// <returns>Null: the violation is new.</returns>
