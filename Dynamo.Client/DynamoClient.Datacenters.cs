@@ -34,7 +34,7 @@ public sealed partial class DynamoClient
     {
         var site = Site is { Directory: not null } ready
             ? ready : await AwaitSiteAsync(Now + timeout, cancellation).ConfigureAwait(false);
-        if (site is null) return form.OrThrow(DynamoUnavailableException.NoAnswer(_options.AllContacts(), timeout));
+        if (site is null) return form.OrThrow(NoAnswer(_options.AllContacts(), timeout));
         if (wait != DatacenterWait.None && Linking.WhyTooOld(site.Directory!.ClusterName, site.Directory.State) is { } reason)
             return form.OrThrow(DynamoBadRequestException.Of(new(reason, "wait-for") { Code = FailureCodes.Unsupported }));
 
@@ -85,6 +85,9 @@ public sealed partial class DynamoClient
             if (!isConfirmed) _choice!.Unconfirmed(site);
         }
     }
+
+    private DynamoUnavailableException NoAnswer(IEnumerable<NodeAddress> contacts, TimeSpan timeout) =>
+        CertificateExpiry.Explain(_system, DynamoUnavailableException.NoAnswer(contacts, timeout));
 
     private static bool MayRepeatElsewhere(DynamoException? error) =>
         error is { MayHaveTakenEffect: false } && Retry.IsTransient(error);

@@ -98,7 +98,7 @@ public sealed partial class DynamoClient
     /// <exception cref="DynamoUnavailableException">No site has responded.</exception>
     internal async ValueTask<CompletionQueue> CurrentSiteAsync(CancellationToken cancellation) =>
         Site ?? await AwaitSiteAsync(Now + Timeout, cancellation).ConfigureAwait(false)
-        ?? throw DynamoUnavailableException.NoAnswer(_options.AllContacts(), Timeout);
+        ?? throw NoAnswer(_options.AllContacts(), Timeout);
 
     /// <summary>Asks a node of a site for its state. The client's own copy may be one refresh interval old.</summary>
     /// <param name="site">Null: the first site.</param>
@@ -128,7 +128,7 @@ public sealed partial class DynamoClient
                 // The next member may respond.
             }
         }
-        throw DynamoUnavailableException.NoAnswer(_options.Contacts, Timeout);
+        throw NoAnswer(_options.Contacts, Timeout);
     }
 
     /// <summary>
