@@ -58,13 +58,13 @@ public sealed class UninformedFounderTests
     [Fact]
     public void A_rename_in_place_needs_no_living_seed() => OwnThread.Run(() =>
     {
-        using var cluster = new SimCluster(new SimWorld(1), new(Nodes: 3));
-        var client = cluster.Client("app", resendsPuts: false);
+        using var cluster = new SimCluster(new SimWorld(1), new(Nodes: 3, Spares: 1));
+        var (client, dead) = (cluster.Client("app", resendsPuts: false), cluster.Nodes[3].Address);
         cluster.AwaitFounding();
         cluster.Run(client.OverwriteAsync("k", new byte[1]), Timeout);
 
-        cluster.SwapDisks([.. cluster.Nodes], node =>
-            node.Overrides += "\ndynamo.cluster { name = north, former-name = sim, seeds = [\"gone:7100\"] }\n");
+        cluster.SwapDisks([.. cluster.Nodes.Take(3)], node =>
+            node.Overrides += $"\ndynamo.cluster {{ name = north, former-name = sim, seeds = [\"{dead}\"] }}\n");
         cluster.World.RunFor(TimeSpan.FromSeconds(15));
 
         Assert.True(cluster.Run(client.GetAsync("k", new(R: 3)), Timeout).IsFound);
@@ -94,6 +94,6 @@ public sealed class UninformedFounderTests
         cluster.Run(command, 2 * Timeout);
         cluster.World.RunFor(TimeSpan.FromSeconds(10));
         Assert.All(nodes, node => Assert.Equal(1, BucketOption.Protected.Get(node.FullState, "orders")));
-        cluster.Run(cluster.Client("app", resendsPuts: false).OverwriteAsync("k", new byte[1]), Timeout);
+        cluster.Run(cluster.Client("app", resendsPuts: false).OverwriteAsync("k", new byte[1], new(R: 1, W: 1)), Timeout);
     }
 }

@@ -30,9 +30,10 @@ internal static class KnownFaults
             Breaks(Hazard.RefillBesideTwoSlowDisks, Rule.StrictQuorums)),
 
         // A peer without a roll call looks like another copy, so the copy begins a recovery in a running cluster.
+        // An older snapshot is then refused. Nobody starts its node empty, so the final inspection finds its store stale.
         new("copy-before-the-first-roll-call-begins-a-recovery", DisasterScripts.RollBackAfterEarlyCopy, (found, world) =>
-            Breaks(Hazard.CopyBeforeFirstRollCall, Rule.RecoveryHolds, Rule.Convergence)(found, world)
-            && world.RefusedHistories.Count > 0),
+            world.Cluster!.Hazards.Contains(Hazard.CopyBeforeFirstRollCall) && world.RefusedHistories.Count > 0
+            && (found.Rule is Rule.RecoveryHolds or Rule.Convergence || found.Text.StartsWith("final ", StringComparison.Ordinal))),
     ];
 
     /// <returns>Null: the violation is new.</returns>

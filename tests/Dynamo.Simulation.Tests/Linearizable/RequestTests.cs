@@ -133,7 +133,7 @@ public sealed class RequestTests
         stage.Pass(40);
 
         var stale = new RequestSettings { AllowStale = true };
-        Assert.True(stage.Await(stage.Client.GetAsync("ordinary", stale)).MayBeStale);
+        Assert.False(stage.Await(stage.Client.TryGetAsync("ordinary", stale)).IsDone);
         Assert.False(stage.Await(stage.Client.TryGetAsync(KeyOf("ann"), stale)).IsDone);
     });
 

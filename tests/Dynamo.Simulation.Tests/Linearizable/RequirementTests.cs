@@ -76,8 +76,8 @@ public sealed class RequirementTests
         var claim = stage.Await(newcomer.TryPutIfAbsentAsync(KeyOf("ann"), Bytes("2"), Required with { R = 1, W = 1 }));
         var get = stage.Await(newcomer.TryGetAsync(KeyOf("ann"), Required with { AllowStale = true }));
 
-        AssertRefused(claim.Error);
-        AssertRefused(get.Error);
+        Assert.All([claim.Error, get.Error], error => Assert.Equal(
+            ($"node n1 {Core.Replicas.Completeness.Uninformed}", false), (error?.Message, error?.MayHaveTakenEffect)));
         Assert.Equal(0, stage.Cluster.Nodes[0].Engine!.Figures.Keys);
     });
 
