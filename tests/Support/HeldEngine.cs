@@ -77,6 +77,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public TimeSpan CommitDelay { get; set; }
 
+    public TimeSpan CommitAge => inner.CommitAge;
+
     public bool HasSlowReads => OnPreload is not null;
 
     /// <summary>Receives each preload, and the call that ends it.</summary>
