@@ -102,7 +102,11 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             this, settings.Cluster.Founders, _life, _warnings, peer => GossiperAt(peer).Tell(Syn()), Context);
         _admission = new PeerAdmission(
             this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals, _mismatches, _store);
-        _addresses = new SavedAddresses(settings.Storage.Rename is not null, AdmittedPeers.Of(Context.System).Contains);
+        _addresses = new SavedAddresses(AdmittedPeers.Of(Context.System).Contains, _mismatches.IsOfOtherCluster)
+        {
+            HasFormerName = settings.Storage.Rename is not null,
+            HasMoved = past?.Address != self.Address,
+        };
         _reconcilers = Reconcilers.Of(settings, engine);
         _rollCalls = new RollCaller(this, settings, engine, Context, _store);
         _view = _view with { State = _store.On(new StoreEvent.Opened()) };
@@ -295,7 +299,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         foreach (var peer in _rounds.Next(_detection.Peers, _detection.Opinions.IsUnreachable, _view.State, _self.Address, _detection.NowMs)) GossiperAt(peer).Tell(syn);
         foreach (var member in _store.Awaited.Concat(_levels.Unheard(_view.State)))
             GossiperAt(member.Address).Tell(syn);
-        foreach (var address in _addresses.ToAsk(_settings.Cluster.Seeds, _self.Address)) GossiperAt(address).Tell(syn);
+        foreach (var address in _addresses.ToAsk(_view, _settings.Cluster.Seeds, _self.Address)) GossiperAt(address).Tell(syn);
     }
 
     // Replacing a provisional ring ends the founding, so the level is chosen first.

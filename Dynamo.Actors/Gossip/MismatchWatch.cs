@@ -25,6 +25,8 @@ internal sealed class MismatchWatch(
 
     private IEnumerable<NodeAddress> Peers => node.State.Present.Where(m => m.Id != node.Self.Id).Select(m => m.Address);
 
+    public bool IsOfOtherCluster(NodeAddress address) => _mismatches.IsOfOtherCluster(address);
+
     public void Refused(NodeId peer, NodeAddress address, Refusal kind)
     {
         if (_mismatches.Note(peer, address, kind, isRejecter: false, node.NowMs)) Publish();

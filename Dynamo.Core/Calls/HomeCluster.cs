@@ -7,14 +7,15 @@ namespace Dynamo.Core.Calls;
 
 /// <summary>A cluster as one of its nodes has described it.</summary>
 /// <param name="Source">That node's address.</param>
-/// <param name="IsFormed">False for a node without a ring, or a founder that has met too few others.</param>
-internal sealed record ClusterSighting(string Name, NodeAddress Source, ImmutableHashSet<NodeAddress> Members, bool IsFormed)
+/// <param name="IsFormed">False for a node without a ring, or one that knows too few of its owners.</param>
+internal sealed record ClusterSighting(
+    string Name, long FoundingId, NodeAddress Source, ImmutableHashSet<NodeAddress> Members, bool IsFormed)
 {
     private const int MaxAddressesShown = 3;
 
     public static ClusterSighting Of(string name, NodeId source, ClusterState state) => new(
-        name, state.Members.GetValueOrDefault(source)?.Address ?? default, [.. state.Present.Select(member => member.Address)],
-        Completeness.IsFormed(state));
+        name, state.Header.FoundingId, state.Members.GetValueOrDefault(source)?.Address ?? default,
+        [.. state.Present.Select(member => member.Address)], Completeness.KnowsMajority(state));
 
     public override string ToString()
     {
@@ -59,15 +60,16 @@ internal sealed class HomeCluster(TimeSpan timeout)
         var hasSameName = seen.Name == home.Name;
         var sharesAddress = seen.Members.Overlaps(home.Members);
         // Founders that have not met describe one cluster by different addresses.
-        if (hasSameName && (sharesAddress || !home.IsFormed)) return SightingVerdict.Home;
+        if (hasSameName && !home.IsFormed) return SightingVerdict.Home;
+        if (hasSameName && sharesAddress && !IsStranger(seen, home)) return SightingVerdict.Home;
         if (!seen.IsFormed) return SightingVerdict.Other;
 
         // A copy may list the addresses of its original, but the original has never responded as the copy.
-        var isRenamed = !hasSameName && sharesAddress && HasResponded(seen.Source);
-        if (!isRenamed && _foreign.Overlaps(seen.Members)) return SightingVerdict.Other;
+        var isInPlace = sharesAddress && (hasSameName || HasResponded(seen.Source));
+        if (!isInPlace && _foreign.Overlaps(seen.Members)) return SightingVerdict.Other;
         if (_rivals.TryAdd(seen.Source, (seen, now))) return SightingVerdict.NewRival;
         var isHomeSilent = now - _rivals[seen.Source].Since >= timeout;
-        return isHomeSilent && (hasSameName || isRenamed) ? SightingVerdict.Successor : SightingVerdict.Other;
+        return isHomeSilent && (hasSameName || isInPlace) ? SightingVerdict.Successor : SightingVerdict.Other;
     }
 
     /// <summary>The client routes by this description from now on.</summary>
@@ -95,4 +97,8 @@ internal sealed class HomeCluster(TimeSpan timeout)
         _rivals.Clear();
         return found;
     }
+
+    // The id alone says nothing: it changes when a founder that has lost its disk rejoins.
+    private static bool IsStranger(ClusterSighting seen, ClusterSighting home) =>
+        seen.IsFormed && seen.FoundingId != home.FoundingId && !seen.Members.IsSupersetOf(home.Members);
 }

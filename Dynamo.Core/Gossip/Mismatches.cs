@@ -25,6 +25,8 @@ internal sealed class Mismatches
 
     public bool Contains(NodeAddress address) => _peers.ContainsKey(address);
 
+    public bool IsOfOtherCluster(NodeAddress address) => _peers.GetValueOrDefault(address)?.Kind == Refusal.OtherCluster;
+
     /// <param name="isRejecter">The peer has refused this node's gossip. False: this node has refused the peer's.</param>
     /// <returns>True: the mismatch or the rejection is new.</returns>
     public bool Note(NodeId node, NodeAddress address, Refusal kind, bool isRejecter, long nowMs)

@@ -1,39 +1,56 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Gossip;
 
 /// <summary>
-/// The store of a renamed node may be a copy, whose saved addresses lead to the original's nodes. So the node hides each
-/// member from its clients and its own actors until that member has answered there (docs/decisions/admission.md).
+/// The stores of a renamed cluster may be copies, whose saved addresses lead to the original's nodes. So a node hides a member
+/// from its clients and its own actors while the member's address is in doubt (docs/decisions/admission.md).
 /// </summary>
-/// <param name="isRenamed">The node has a former cluster name. Otherwise it hides nobody.</param>
 /// <param name="isAdmitted">Whether the node has admitted the gossip from an address.</param>
-internal sealed class SavedAddresses(bool isRenamed, Func<NodeAddress, bool> isAdmitted)
+/// <param name="isOfOtherCluster">Whether a node of another cluster responds at an address.</param>
+internal sealed class SavedAddresses(Func<NodeAddress, bool> isAdmitted, Func<NodeAddress, bool> isOfOtherCluster)
 {
-    private ImmutableArray<NodeAddress> _unanswered = [];
+    private ImmutableArray<NodeId> _hidden = [];
+
+    /// <summary>The node is configured with its cluster's former name.</summary>
+    public bool HasFormerName { get; init; }
+
+    /// <summary>The node's store knows it at another address, as that of a copy does at its first start.</summary>
+    public bool HasMoved { get; init; }
 
     /// <returns>True: other members are hidden than at the last call.</returns>
     public bool Update(ClusterView view)
     {
-        if (!isRenamed) return false;
-        var former = _unanswered;
-        _unanswered = [.. Unanswered(view).Select(member => member.Address)];
-        return !former.SequenceEqual(_unanswered);
+        var former = _hidden;
+        _hidden = Hidden(view);
+        return !former.SequenceEqual(_hidden);
     }
 
     /// <summary>A member answers at its saved address after a rename in place. A copy is found through the seeds.</summary>
-    public IEnumerable<NodeAddress> ToAsk(ImmutableArray<NodeAddress> seeds, NodeAddress self) =>
-        _unanswered.IsEmpty ? [] : _unanswered.Union(seeds).Where(address => address != self);
+    public IEnumerable<NodeAddress> ToAsk(ClusterView view, ImmutableArray<NodeAddress> seeds, NodeAddress self)
+    {
+        NodeAddress[] unanswered = HasFormerName ? [.. Unanswered(view).Select(member => member.Address)] : [];
+        return unanswered.Length == 0 ? [] : unanswered.Union(seeds).Where(address => address != self);
+    }
 
     /// <summary>The view in which the hidden members look like founders that have not started, and its hash.</summary>
     public (ClusterView View, ulong Hash) Shown(ClusterView view, ulong hash)
     {
-        if (!isRenamed) return (view, hash);
-        var hidden = Unanswered(view).Select(member => member.Id).ToArray();
-        if (hidden.Length == 0) return (view, hash);
+        var hidden = Hidden(view);
+        if (hidden.IsEmpty) return (view, hash);
         var state = view.State with { Members = view.State.Members.RemoveRange(hidden) };
         return (view with { State = state, Unreachable = view.Unreachable.Except(hidden) }, hash + (ulong)hidden.Length);
+    }
+
+    // A node that has joined a renamed cluster has got the saved addresses by gossip.
+    private ImmutableArray<NodeId> Hidden(ClusterView view)
+    {
+        if (!HasFormerName && !FormerNames.Of(view.State).Any()) return [];
+        var mayBeNewCopy = HasFormerName && HasMoved;
+        return [.. Unanswered(view).Where(member => mayBeNewCopy || isOfOtherCluster(member.Address)).Select(member => member.Id)];
     }
 
     private IEnumerable<Member> Unanswered(ClusterView view) =>

@@ -34,6 +34,26 @@ public sealed class HomeClusterTests
     }
 
     [Fact]
+    public void A_namesake_at_a_member_s_address_is_followed_only_once_the_other_members_are_silent()
+    {
+        var stranger = Seen("shop", 3) with { FoundingId = 2 };
+        Hear("shop", 1, 2, 3);
+        Assert.Equal(SightingVerdict.NewRival, Hear(stranger));
+        _now += Timeout;
+        Assert.Single(_client.Responded(At(1)));
+        Assert.Equal(SightingVerdict.NewRival, Hear(stranger));
+        _now += Timeout;
+        Assert.Equal(SightingVerdict.Successor, Hear(stranger));
+    }
+
+    [Fact]
+    public void A_new_founding_id_of_the_same_members_is_no_other_cluster()
+    {
+        Hear("shop", 1, 2, 3);
+        Assert.Equal(SightingVerdict.Home, Hear(Seen("shop", 2, 1, 3) with { FoundingId = 2 }));
+    }
+
+    [Fact]
     public void Founders_that_have_not_met_are_one_cluster()
     {
         Hear(Seen("shop", 1) with { IsFormed = false });
@@ -80,7 +100,8 @@ public sealed class HomeClusterTests
     private static NodeAddress At(int port) => new("h", port);
 
     // The first port is that of the node that responds.
-    private static ClusterSighting Seen(string name, params int[] ports) => new(name, At(ports[0]), [.. ports.Select(At)], IsFormed: true);
+    private static ClusterSighting Seen(string name, params int[] ports) =>
+        new(name, FoundingId: 1, At(ports[0]), [.. ports.Select(At)], IsFormed: true);
 
     private SightingVerdict HearInOutage(string name, params int[] ports)
     {

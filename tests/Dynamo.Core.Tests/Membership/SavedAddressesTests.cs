@@ -1,0 +1,35 @@
+using Dynamo.Core.Gossip;
+using Dynamo.Core.Indexes;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Tests.Support;
+
+namespace Dynamo.Core.Tests.Membership;
+
+public sealed class SavedAddressesTests
+{
+    private static readonly Member[] Members =
+        [.. Enumerable.Range(1, 4).Select(i => Given.Member(new NodeId($"n{i}"), new NodeAddress("h", i)))];
+
+    // This node is n1. It has admitted n2, another cluster responds at the address of n3, and n4 is silent.
+    [Theory]
+    [InlineData(true, true, true, "n1 n2")]
+    [InlineData(true, false, true, "n1 n2 n4")]
+    [InlineData(false, true, true, "n1 n2 n4")]
+    [InlineData(false, true, false, "n1 n2 n3 n4")]
+    public void A_node_of_a_renamed_cluster_hides_the_members_whose_addresses_are_in_doubt(
+        bool hasFormerName, bool hasMoved, bool wasRenamed, string shown)
+    {
+        var state = Given.State(Members).WithRing(8).With(new ClusterHeader(FeatureLevel.V0130));
+        var view = new ClusterView(Members[0].Id, wasRenamed ? FormerNames.Track(state, "staging", former: "shop") : state, []);
+        var addresses = new SavedAddresses(address => address.Port == 2, address => address.Port == 3)
+        {
+            HasFormerName = hasFormerName,
+            HasMoved = hasMoved,
+        };
+
+        Assert.Equal(shown, string.Join(' ', addresses.Shown(view, hash: 0).View.State.Members.Keys));
+        int[] asked = hasFormerName ? [3, 4, 9] : [];
+        Assert.Equal(asked, addresses.ToAsk(view, [new("h", 1), new("h", 9)], Members[0].Address).Select(address => address.Port));
+    }
+}
