@@ -87,7 +87,7 @@ internal sealed class KeyTurns(ClientClock clock)
     /// <returns>The operation's outcome, if it was cancelled or replaced. Null: it must run.</returns>
     private async Task<Task<T>?> WaitAsync<T>(KeyQueue queue, Turn turn, TimeSpan maxWait, CancellationToken cancellation)
     {
-        using var timer = new CancellationTokenSource();
+        var timer = new CancellationTokenSource();
         _ = StartOutOfTurnAsync(queue, turn, maxWait, timer.Token);
         var registration = cancellation.Register(Withdraw);
         var outcome = await turn.Wait!.Task.ConfigureAwait(false);

@@ -76,7 +76,7 @@ public sealed partial class OverwriteTests
         var turns = new KeyTurns(ClientClock.Real);
         TaskCompletionSource<int> stuck = new(), late = new(), started = new();
         var first = turns.RunAsync("cart", _ => stuck.Task, Timeout.InfiniteTimeSpan, default);
-        _ = turns.RunAsync("cart", _ => started.TrySetResult(0) ? late.Task : null!, TimeSpan.FromMilliseconds(1), default);
+        _ = turns.RunAsync("cart", _ => StartLate(), TimeSpan.FromMilliseconds(1), default);
         await started.Task.WaitAsync(Given.Long);
         var hasRun = false;
         var last = turns.RunAsync("cart", _ => Task.FromResult(hasRun = true), Timeout.InfiniteTimeSpan, default);
@@ -86,6 +86,12 @@ public sealed partial class OverwriteTests
         Assert.False(hasRun);
         late.SetResult(0);
         Assert.True(await last);
+
+        Task<int> StartLate()
+        {
+            started.SetResult(0);
+            return late.Task;
+        }
     }
 
     [Fact]
