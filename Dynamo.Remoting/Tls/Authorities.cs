@@ -17,6 +17,9 @@ internal sealed record Authorities(string Setting, ReloadedFile<X509Certificate2
     /// <returns>Null: the certificates include a root.</returns>
     public static string? WhyRootless(X509Certificate2Collection all) => all.Any(IsRoot) ? null : MissingRootOf(all[0]);
 
+    /// <returns>Null: the file has a root.</returns>
+    public string? WhyRootless() => WhyRootless(File.Value) is { } reason ? $"ssl.{Setting} {reason}" : null;
+
     public static bool HaveSameKey(X509Certificate2 one, X509Certificate2 other) =>
         one.GetPublicKey().AsSpan().SequenceEqual(other.GetPublicKey());
 

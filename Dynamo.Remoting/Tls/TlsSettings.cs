@@ -57,6 +57,8 @@ internal sealed record TlsSettings(
         if (limited.FirstOrDefault(some => isSuppressed || roles?.ContainsKey(some.OnlyRole!) != true) is { } unenforced)
             throw new ConfigurationException($"ssl.{unenforced.Setting} needs require-mutual-authentication = on, use-roles = on, "
                 + $"suppress-validation = off, and the role {unenforced.OnlyRole} in ssl.roles");
+        // The own cluster works without these CAs.
+        foreach (var rootless in limited.Select(some => some.WhyRootless()).OfType<string>()) log.Warning("{0}", rootless);
         var revoked = Reloaded(config, "revoked", log, ReadRevoked);
         TlsSettings? settings = null;
         var own = OwnCertificate.From(config, log, (current, next) => NodeCertificate.CheckReplacement(settings!, current, next, log));

@@ -56,12 +56,8 @@ internal sealed class Trust(bool isSuppressed, Authorities? authorities, Reloade
         return chain is null ? reason : Admit(own.TargetCertificate, chain, authorities);
     }
 
-    /// <summary>Names a file of CAs that trusts nobody, because it has no root; null: there is none.</summary>
-    public string? WhyRootless() => isSuppressed ? null : (
-        from some in Limited.Prepend(authorities).OfType<Authorities>()
-        let reason = Authorities.WhyRootless(some.File.Value)
-        where reason is not null
-        select $"ssl.{some.Setting} {reason}").FirstOrDefault();
+    /// <summary>Says that the fully trusted CAs vouch for nobody, because they have no root; null: they have one.</summary>
+    public string? WhyRootless() => isSuppressed ? null : authorities?.WhyRootless();
 
     /// <summary>The chain of an accepted certificate, root last. Empty: it was not validated.</summary>
     public IReadOnlyList<X509Certificate2> ChainOf(X509Certificate2 certificate) =>
