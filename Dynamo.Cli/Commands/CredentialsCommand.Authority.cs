@@ -18,8 +18,12 @@ internal static partial class CredentialsCommand
         InFolder(new Command("rekey", "Gives the CA a new key under the same name. The former key stays trusted."), (parsed, path) =>
         {
             using var folder = new CredentialFolder(path);
-            var issuer = new Issuer(folder, Now);
-            issuer.Rekey();
+            var issuer = new Issuer(folder, Now).Rekey();
+            if (issuer.HasAmbiguousRoots)
+            {
+                Note(parsed, "warning: the former root has no key identifier, so HTTPS callers with both roots may refuse "
+                    + "a node's old certificate: renew the nodes as soon as the roots are everywhere");
+            }
             Print(parsed, $"The CA {issuer.Name} has a new key. {RootHint(folder)}");
             Print(parsed, "Only then renew every name, restart the nodes in turn, and run 'dynamo credentials ca retire'.");
         });

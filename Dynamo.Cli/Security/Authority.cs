@@ -27,18 +27,14 @@ internal sealed partial class Authority(X509Certificate2 own, DateTimeOffset now
 
     public DateTimeOffset Expiry => new(own.NotAfter);
 
+    public bool HasKeyIdentifier => own.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any();
+
     private X509SignatureGenerator Signer => own.GetRSAPrivateKey() is { } rsa
         ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1)
         : X509SignatureGenerator.CreateForECDsa(own.GetECDsaPrivateKey()!);
 
-    private X509AuthorityKeyIdentifierExtension KeyIdentifier
-    {
-        get
-        {
-            var hasOwn = own.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any();
-            return X509AuthorityKeyIdentifierExtension.CreateFromCertificate(own, hasOwn, includeIssuerAndSerial: !hasOwn);
-        }
-    }
+    private X509AuthorityKeyIdentifierExtension KeyIdentifier =>
+        X509AuthorityKeyIdentifierExtension.CreateFromCertificate(own, HasKeyIdentifier, includeIssuerAndSerial: !HasKeyIdentifier);
 
     /// <summary>Makes a CA with a random common name, because grants tell issuers apart by it.</summary>
     /// <returns>Its certificate and its key, in PEM.</returns>
@@ -106,9 +102,9 @@ internal sealed partial class Authority(X509Certificate2 own, DateTimeOffset now
     public byte[] Sign(CertificateRevocationListBuilder list, BigInteger number) => list.Build(
         own.SubjectName, Signer, number, Expiry > now ? Expiry : now, HashAlgorithmName.SHA256, KeyIdentifier, now - Backdating);
 
-    public bool HasIssued(X509Certificate2 certificate) =>
-        certificate.Issuer == own.Subject && certificate.Subject != own.Subject
-        && RevocationList.MayBeSignedBy(certificate.RawData, own);
+    public static bool HasIssued(X509Certificate2 root, X509Certificate2 certificate) =>
+        certificate.Issuer == root.Subject && certificate.Subject != root.Subject
+        && RevocationList.MayBeSignedBy(certificate.RawData, root);
 
     [GeneratedRegex(@"\Adynamo-[0-9a-f]{8}\z", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex CreatedName();

@@ -88,14 +88,13 @@ internal sealed class CredentialFolder : IDisposable
         return adopted.Concat(Pem.CertificatesIn(Issued.ReadOrEmpty())).DistinctBy(certificate => certificate.Thumbprint);
     }
 
-    /// <summary>Copies the revocation lists to each holder, and the tokens to each node, so that none has old ones.</summary>
-    public void UpdateHolders()
+    /// <summary>Each client's copy of the revocation lists. The folders of release 0.13 have none yet.</summary>
+    public IEnumerable<PrivateFile> ClientLists() => FilesIn(Clients, RevokedName);
+
+    /// <summary>Copies the revocation lists and the tokens to each node, so that none has old ones.</summary>
+    public void UpdateNodes()
     {
-        foreach (var (original, copy) in Copies().Where(pair => pair.Original.Exists))
-        {
-            var content = original.Read().Bytes;
-            if (!copy.Exists || !copy.Read().Bytes.SequenceEqual(content)) copy.Write(content);
-        }
+        foreach (var (original, copy) in Copies().Where(pair => pair.Original.Exists)) copy.CopyFrom(original);
     }
 
     /// <summary>Writes the original last, so that a command that failed on a node's folder can be repeated.</summary>
@@ -135,7 +134,7 @@ internal sealed class CredentialFolder : IDisposable
         }
         _ = new TokenFile(this);
         if (!Revoked.Exists) return;
-        X509Certificate2[] authority = [.. Pem.CertificatesIn(Authority.ReadOrEmpty()).Take(1)];
+        var authority = AuthorityKeys.RootsIn(Authority.ReadOrEmpty());
         var revocations = new Revocations(authority, Revoked.Read());
         foreach (var file in FilesIn(Nodes, RevokedName).Where(file => file.Exists))
         {
@@ -145,7 +144,9 @@ internal sealed class CredentialFolder : IDisposable
     }
 
     private IEnumerable<(PrivateFile Original, PrivateFile Copy)> Copies() =>
-        OfHolders(RevokedName).Select(copy => (Revoked, copy)).Concat(FilesIn(Nodes, TokensName).Select(copy => (Tokens, copy)));
+        from name in (string[])[RevokedName, TokensName]
+        from copy in FilesIn(Nodes, name)
+        select (At(name), copy);
 
     private PrivateFile At(string name) => new(Path.Combine(Root, name));
 }

@@ -27,7 +27,7 @@ internal sealed class Issuer
         _keys = AuthorityKeys.Read(folder, now);
         _authority = _keys.Current;
         var lists = folder.Revoked.Exists ? folder.Revoked.Read() : null;
-        _revocations = new Revocations(_keys.Roots, lists);
+        _revocations = new Revocations([.. _keys.All.Select(key => key.Own)], lists);
         _revocations.AddIndex(folder.OpenSslIndex.ReadOrEmpty(), now);
         _issued = folder.ReadCertificates().Where(HasIssued).ToLookup(Holder.NameOf, StringComparer.Ordinal);
         CheckRecords();
@@ -37,6 +37,9 @@ internal sealed class Issuer
     public string Name => Holder.NameOf(_authority.Own);
 
     public DateTimeOffset Expiry => _authority.Expiry;
+
+    /// <summary>A former root of another tool has no key identifier, so OpenSSL may take the new root for it.</summary>
+    public bool HasAmbiguousRoots => _keys.Former is { HasKeyIdentifier: false };
 
     /// <summary>Makes a CA, an empty revocation list and the cluster secret.</summary>
     /// <param name="secret">Null: a random one.</param>
@@ -98,6 +101,12 @@ internal sealed class Issuer
         var all = CertificatesOf(name);
         foreach (var certificate in all) _revocations.Add(certificate, _now);
         SaveSharedFiles();
+        var keyless = _keys.FormerRoots.Where(root => _keys.Former is null || !Authorities.HaveSameKey(root, _keys.Former.Own));
+        if (keyless.Any(root => all.Any(certificate => Authority.HasIssued(root, certificate))))
+        {
+            throw new FailedException($"the revocation is saved, but the folder lacks the former key: nodes accept {name}'s "
+                + "certificates of that key until 'dynamo credentials ca retire'");
+        }
         return all;
     }
 
@@ -105,7 +114,7 @@ internal sealed class Issuer
     public IEnumerable<(string Role, X509Certificate2 Certificate, string State)> List()
     {
         yield return ("CA", _authority.Own, Expiry < _now ? "expired" : "current");
-        if (_keys.Former is { } former) yield return ("CA", former.Own, OldKey);
+        foreach (var former in _keys.FormerRoots) yield return ("CA", former, OldKey);
         foreach (var certificate in _issued.OrderBy(name => name.Key, StringComparer.Ordinal).SelectMany(all => all))
             yield return (TlsSettings.UnitOf(certificate), certificate, StateOf(certificate));
     }
@@ -116,53 +125,64 @@ internal sealed class Issuer
     {
         DemandRoot();
         using var extended = _authority.Extend();
-        _keys.Replace(_folder.Authority, [extended, .. _keys.Roots.Skip(1)]);
+        _keys.Replace(_folder.Authority, [.. _keys.Roots.Select(root => Authorities.HaveSameKey(root, extended) ? extended : root)]);
         // The revocation list ends with the CA.
         new Issuer(_folder, _now).SaveSharedFiles(signsAgain: true);
         return new DateTimeOffset(extended.NotAfter);
     }
 
     /// <summary>Gives the CA a new key. The former one stays trusted until <see cref="Retire"/>.</summary>
-    public void Rekey()
+    /// <remarks>Until the new key has signed a certificate, a repeated call only finishes the first.</remarks>
+    /// <returns>The CA as it is now.</returns>
+    public Issuer Rekey()
     {
         DemandRoot();
         if (_keys.Former is not null)
         {
-            // An interrupted command may have left the holders without the new root.
             SaveSharedFiles();
+            if (_issued.SelectMany(all => all).All(IsOfFormerKey)) return this;
             throw new UsageException("the CA has a new key already: finish with 'dynamo credentials ca retire' first");
         }
         var (root, key) = _authority.WithNewKey();
+        // OpenSSL tries only the first root that key identifiers do not rule out. Other tools' certificates may have none.
+        var keepsPlace = _authority.IsAdopted && _authority.HasKeyIdentifier;
         _folder.FormerKey.Write(_folder.AuthorityKey.Read().Bytes);
         _folder.AuthorityKey.Write(key);
-        _keys.Replace(_folder.Authority, [root, _authority.Own]);
-        new Issuer(_folder, _now).SaveSharedFiles();
+        _keys.Replace(_folder.Authority, keepsPlace ? [.. _keys.Roots, root] : [root, .. _keys.Roots]);
+        var rekeyed = new Issuer(_folder, _now);
+        rekeyed.SaveSharedFiles();
+        return rekeyed;
     }
 
-    /// <summary>Removes the former key, its root and its revocation list.</summary>
+    /// <summary>Removes the former key, and all former roots with their revocation lists. It needs no former key.</summary>
     public void Retire()
     {
-        if (_keys.Former is null) throw new UsageException("the CA has no former key: 'dynamo credentials ca rekey' comes first");
+        if (_keys.FormerRoots.Length == 0)
+            throw new UsageException("the CA has no former key: 'dynamo credentials ca rekey' comes first");
         string[] left = [.. _issued.Where(name => StateOf(name.Last()) == OldKey).Select(name => name.Key)];
         if (left.Length > 0)
             throw new UsageException($"these names still depend on the former key: {string.Join(", ", left)}. Renew or revoke them first");
+        foreach (var root in _keys.FormerRoots) _revocations.RemoveListOf(root);
         // The CA's own files come last, so that an interrupted command can be repeated.
         _folder.Revoked.Write(_revocations.ToPem([_authority]));
-        _folder.UpdateHolders();
+        CopyToHolders(_folder.ClientLists());
         foreach (var file in _folder.HeldAuthorities().Append(_folder.Authority)) _keys.Replace(file, [_authority.Own]);
         File.Delete(_folder.FormerKey.Path);
     }
 
     public string CredentialOf(Holder holder) => Credentials.OfCertificate(Name, holder.Name);
 
-    private bool HasIssued(X509Certificate2 certificate) => _keys.All.Any(key => key.HasIssued(certificate));
+    private bool HasIssued(X509Certificate2 certificate) => _keys.Roots.Any(root => Authority.HasIssued(root, certificate));
+
+    private bool IsOfFormerKey(X509Certificate2 certificate) =>
+        _keys.FormerRoots.Any(root => Authority.HasIssued(root, certificate));
 
     private string StateOf(X509Certificate2 certificate)
     {
         if (_revocations.Contains(certificate)) return "revoked";
         if (new DateTimeOffset(certificate.NotAfter) < _now) return "expired";
         if (!ReferenceEquals(certificate, _issued[Holder.NameOf(certificate)].Last())) return "renewed";
-        return _keys.Former?.HasIssued(certificate) == true ? OldKey : "current";
+        return IsOfFormerKey(certificate) ? OldKey : "current";
     }
 
     private void DemandRoot()
@@ -185,6 +205,8 @@ internal sealed class Issuer
             throw new UsageException($"{_folder.Issued.Path} is missing or outdated: restore it, and append "
                 + $"{file.Path} if it still lacks that certificate");
         }
+        if (!_folder.Revoked.Exists && _folder.ClientLists().FirstOrDefault(file => file.Exists) is { } copy)
+            throw new UsageException($"{_folder.Revoked.Path} is missing: restore it, for example from {copy.Path}");
         if (!_authority.IsAdopted && Array.Find([_folder.Issued, _folder.Secret], file => !file.Exists) is { } lost)
             throw new UsageException($"{lost.Path} is missing: restore it from the folder's backup");
     }
@@ -206,7 +228,8 @@ internal sealed class Issuer
         _folder.FileOf(holder, CredentialFolder.CertificateName).Write(pem);
         WriteOnce(CredentialFolder.AuthorityName, _folder.Authority.Read().ToText());
         if (holder.IsNode) WriteOnce(CredentialFolder.SettingsName, CredentialText.NodeSettings(nodePath, secret));
-        SaveSharedFiles();
+        // Another client's folder may be read-only.
+        SaveSharedFiles(clientLists: holder.IsNode ? [] : [_folder.FileOf(holder, CredentialFolder.RevokedName)]);
         return certificate;
 
         // The user may have edited these files.
@@ -217,10 +240,18 @@ internal sealed class Issuer
         }
     }
 
-    private void SaveSharedFiles(bool signsAgain = false)
+    /// <param name="clientLists">The clients' revocation lists to update. Null: all.</param>
+    private void SaveSharedFiles(bool signsAgain = false, IEnumerable<PrivateFile>? clientLists = null)
     {
-        if (signsAgain || _revocations.IsChanged) _folder.Revoked.Write(_revocations.ToPem(_keys.All));
-        _folder.UpdateHolders();
+        // The roots come first, because a node cannot start with a list whose root it lacks.
         foreach (var file in _folder.HeldAuthorities()) _keys.Replace(file, _keys.Roots);
+        if (signsAgain || _revocations.IsChanged) _folder.Revoked.Write(_revocations.ToPem(_keys.All));
+        CopyToHolders(clientLists ?? _folder.ClientLists());
+    }
+
+    private void CopyToHolders(IEnumerable<PrivateFile> clientLists)
+    {
+        _folder.UpdateNodes();
+        foreach (var file in clientLists) file.CopyFrom(_folder.Revoked);
     }
 }

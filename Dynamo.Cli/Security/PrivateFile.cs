@@ -15,6 +15,13 @@ internal sealed record PrivateFile(string Path)
 
     public FileContent ReadOrEmpty() => Exists ? Read() : new FileContent(Path, []);
 
+    /// <summary>Writes only if the content differs.</summary>
+    public void CopyFrom(PrivateFile original)
+    {
+        var content = original.Read().Bytes;
+        if (!Exists || !Read().Bytes.SequenceEqual(content)) Write(content);
+    }
+
     public void Write(string text) => Write(Encoding.UTF8.GetBytes(text));
 
     public void Write(byte[] content)

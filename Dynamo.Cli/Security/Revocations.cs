@@ -35,6 +35,9 @@ internal sealed class Revocations
     public void Add(X509Certificate2 certificate, DateTimeOffset now) =>
         IsChanged |= _revokedAt.TryAdd(SerialOf(certificate), now);
 
+    /// <summary>Drops the list of a root whose key the folder lacks.</summary>
+    public void RemoveListOf(X509Certificate2 root) => _foreign.RemoveAll(list => RevocationList.IsSignedBy(list, root));
+
     /// <summary>The file's new text: this CA's revocations, signed anew by each of its keys, and the other lists.</summary>
     public string ToPem(IEnumerable<Authority> signers)
     {

@@ -60,9 +60,11 @@ internal sealed class TokenFile
     /// <summary>Removes all tokens of a name but the newest.</summary>
     public void Retire(string name)
     {
-        NewestOf(name);
+        var newest = NewestOf(name);
         var old = Enumerable.Range(0, _lines.Count).Where(i => IsOf(name, _lines[i])).SkipLast(1).ToArray();
         if (old.Length == 0) throw new UsageException($"{name} has only one token: rotate it first");
+        if (newest.Expiry <= TimeProvider.System.GetUtcNow())
+            throw new UsageException($"the newest token of {name} has expired: rotate it first");
         foreach (var i in old.OrderDescending()) _lines.RemoveAt(i);
         Save();
     }
@@ -90,7 +92,8 @@ internal sealed class TokenFile
 
     private void Save()
     {
+        _folder.UpdateNodes();
+        // Nothing may fail after this write, or a new token would be stored but never printed.
         _folder.WriteTokens(string.Concat(_lines.Select(line => $"{line}\n")));
-        _folder.UpdateHolders();
     }
 }

@@ -1,4 +1,6 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using Dynamo.Cli.Security;
 using Dynamo.Cli.Shared;
 using Dynamo.Remoting;
@@ -108,11 +110,11 @@ public sealed partial class CredentialsTests
         Assert.NotEqual(old.GetPublicKey(), current.GetPublicKey());
         Assert.Equal([current, old], Roots("clients", "shop"));
         Assert.Null(FaultOfNode());
-        Assert.Contains("has a new key already", Refused("ca", "rekey"), StringComparison.Ordinal);
         Assert.Contains("depend on the former key: n1, shop.", Refused("ca", "retire"), StringComparison.Ordinal);
         Run("revoke", "shop");
         Assert.True(RevocationList.Read(new PrivateFile(At("nodes", "n1", "revoked.pem")).Read(), [current, old]).Contains(shop, old));
         Run("renew", "n1");
+        Assert.Contains("has a new key already", Refused("ca", "rekey"), StringComparison.Ordinal);
 
         Run("ca", "retire");
 
@@ -125,23 +127,131 @@ public sealed partial class CredentialsTests
     [InlineData("former.key")]
     [InlineData("authority.key")]
     [InlineData("authority.pem")]
+    [InlineData("nodes/n1/authority.pem")]
     [InlineData("revoked.pem")]
-    public void An_interrupted_change_of_the_key_loses_no_key(string file)
+    [InlineData("nodes/n1/revoked.pem")]
+    public void An_interrupted_change_of_the_key_loses_no_key_stops_no_node_and_can_be_repeated(string file)
     {
         Run("issue", "node", "n1", "--host", "a", "--node-path", At("nodes", "n1"));
         var key = Read("authority.key");
         var obstacle = Directory.CreateDirectory(At($"{file}.partial"));
         Assert.Throws<UnauthorizedAccessException>(() => Run("ca", "rekey"));
         obstacle.Delete();
+        Run("token", "add", "admin", "ops");
+        Assert.Null(FaultOfNode());
         if (file == "authority.pem")
         {
-            Assert.Contains($"rename {At("former.key")} to", Refused("ca", "rekey"), StringComparison.Ordinal);
-            File.Move(At("former.key"), At("authority.key"), overwrite: true);
+            var advice = $"move {At("authority.key")} to a safe place, copy {At("former.key")} to that name";
+            Assert.Contains(advice, Refused("ca", "rekey"), StringComparison.Ordinal);
+            File.Move(At("authority.key"), At("kept.key"));
+            File.Copy(At("former.key"), At("authority.key"));
         }
-        if (file == "revoked.pem") Assert.Throws<UsageException>(() => Run("ca", "rekey"));
-        else Run("ca", "rekey");
+        Assert.Contains("Only then renew every name", Run("ca", "rekey"), StringComparison.Ordinal);
+        Assert.Equal(2, ListCount("nodes", "n1"));
         Assert.Equal(key, Read("former.key"));
         Assert.Equal(Roots(), Roots("nodes", "n1"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Former_roots_and_their_lists_are_retired_without_their_keys(int rekeys)
+    {
+        Run("issue", "node", "n1", "--host", "a", "--node-path", At("nodes", "n1"));
+        Run("issue", "client", "shop");
+        Run("ca", "rekey");
+        File.Delete(At("former.key"));
+        if (rekeys == 2) Run("ca", "rekey");
+        var current = Roots()[0];
+        Assert.Contains("depend on the former key: n1, shop.", Refused("ca", "retire"), StringComparison.Ordinal);
+        var revocation = Assert.Throws<FailedException>(() => Run("revoke", "shop"));
+        Assert.Contains("until 'dynamo credentials ca retire'", revocation.Message, StringComparison.Ordinal);
+        Run("renew", "n1");
+        Assert.Null(FaultOfNode());
+
+        Run("ca", "retire");
+
+        Assert.All([Roots(), Roots("nodes", "n1"), Roots("clients", "shop")], roots => Assert.Equal([current], roots));
+        Assert.Equal([1, 1, 1], [ListCount(), ListCount("nodes", "n1"), ListCount("clients", "shop")]);
+        Assert.Null(FaultOfNode());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_adopted_root_stays_first_if_a_key_identifier_tells_it_from_the_new_one(bool hasIdentifier)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=corp", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        if (hasIdentifier) request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
+        using var old = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(900));
+        File.Delete(At("revoked.pem"));
+        File.WriteAllText(At("authority.pem"), old.ExportCertificatePem());
+        File.WriteAllText(At("authority.key"), key.ExportPkcs8PrivateKeyPem());
+        Run("issue", "node", "n1", "--host", "a", "--node-path", At("nodes", "n1"));
+
+        Assert.Equal(hasIdentifier, WarningsOf("ca", "rekey").Length == 0);
+
+        Run("ca", "extend");
+        Assert.Equal(old, Roots()[hasIdentifier ? 0 : 1]);
+        Assert.Equal(Roots(), Roots("nodes", "n1"));
+        Run("renew", "n1");
+        Run("ca", "retire");
+        Assert.NotEqual(old.GetPublicKey(), Assert.Single(Roots("nodes", "n1")).GetPublicKey());
+        Assert.Null(FaultOfNode());
+    }
+
+    [Theory]
+    [InlineData("token add client reports")]
+    [InlineData("token rotate ops")]
+    [InlineData("token remove ops")]
+    [InlineData("issue client other")]
+    [InlineData("issue node n1 --host a")]
+    public void A_client_s_unwritable_folder_stops_no_command_for_another_name(string line)
+    {
+        Run("issue", "client", "shop");
+        Run("token", "add", "admin", "ops");
+        File.Delete(At("clients", "shop", "revoked.pem"));
+        Directory.CreateDirectory(At("clients", "shop", "revoked.pem.partial"));
+        Assert.NotEmpty(Run(line.Split(' ')));
+    }
+
+    [Fact]
+    public void A_token_command_that_fails_on_a_node_s_lists_stores_no_token()
+    {
+        Run("issue", "node", "n1", "--host", "a");
+        File.Delete(At("nodes", "n1", "revoked.pem"));
+        Directory.CreateDirectory(At("nodes", "n1", "revoked.pem.partial"));
+        var before = Files();
+        Assert.Throws<UnauthorizedAccessException>(() => Run("token", "add", "admin", "ops"));
+        Assert.Equal(before, Files());
+    }
+
+    [Fact]
+    public void No_token_is_retired_in_favour_of_an_expired_one()
+    {
+        Run("token", "add", "admin", "ops");
+        File.AppendAllText(At("tokens"), $"admin 2020-01-01 ops {new string('0', 64)}\n");
+        Assert.Contains("the newest token of ops has expired", Refused("token", "retire", "ops"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("link-authorities")]
+    [InlineData("client-authorities")]
+    public void Another_site_s_CA_without_its_root_is_no_fault_of_the_node(string setting)
+    {
+        Run("issue", "node", "n1", "--host", "a", "--node-path", At("nodes", "n1"));
+        using var other = RsaAuthority();
+        File.WriteAllText(At("peers"), Signed(other, "issuing", [1]).ExportCertificatePem());
+        File.AppendAllText(At("nodes", "n1", "security.conf"), $$"""
+            akka.remote.dot-netty.tcp.ssl {
+              use-roles = on
+              roles { node = ["*"], link = ["*"], client = ["*"] }
+              {{setting}} = {{JsonSerializer.Serialize(At("peers"))}}
+            }
+            """);
+        Assert.Null(FaultOfNode());
     }
 
     [Fact]
@@ -161,6 +271,8 @@ public sealed partial class CredentialsTests
         }
         Assert.True(Certificate("nodes", "n1").MatchesHostname("n1.example.org"));
         Assert.Equal(7, Run("list").Count(c => c == '\n'));
+        using (var folder = new CredentialFolder(_folder.Path)) new Issuer(folder, then).Renew("ops", [], 365, nodePath: null);
+        Assert.Equal(Read("revoked.pem"), Read("clients", "ops", "revoked.pem"));
         Assert.StartsWith("Revoked 2 certificates", Run("revoke", "shop"), StringComparison.Ordinal);
         Assert.Equal([true, true, false], new[] { gone, shop, Certificate("nodes", "n1") }.Select(IsRevoked));
         Assert.Equal(Read("revoked.pem"), Read("clients", "ops", "revoked.pem"));
@@ -183,6 +295,9 @@ public sealed partial class CredentialsTests
 
     private X509Certificate2[] Roots(params string[] holder) =>
         Pem.CertificatesIn(new PrivateFile(At([.. holder, "authority.pem"])).Read());
+
+    private int ListCount(params string[] holder) =>
+        Pem.BlocksIn(new PrivateFile(At([.. holder, "revoked.pem"])).Read(), RevocationList.Label).Count;
 
     private string? FaultOfNode() =>
         NodeCertificate.FaultOf(SocketTransport.ReadFiles(ConfigOf(At("nodes", "n1")).GetConfig("akka.remote.dot-netty.tcp"))!);
