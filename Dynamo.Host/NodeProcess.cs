@@ -33,7 +33,9 @@ internal static class NodeProcess
         // Only a warning, because a configuration may be checked on another machine.
         var missed = StorageEngines.WhyStoreIsMissed(config.Settings.Storage);
         var loopback = await BindWarnings.OfLoopbackNameAsync(config.Akka);
-        foreach (var warning in config.Warnings.Append(missed).Append(loopback).Append(usage).OfType<string>())
+        var rootless = tls?.Trust.Limited.Select(authorities => authorities.WhyRootless()) ?? [];
+        string?[] warnings = [.. config.Warnings, missed, loopback, usage, .. rootless];
+        foreach (var warning in warnings.OfType<string>())
             await Console.Error.WriteLineAsync($"dynamo-host: warning: {warning}");
         var summary = $"node {config.Settings.Node.Id} of cluster {config.Settings.Cluster.Name} at {config.Contact}";
         foreach (var line in printsSettings ? config.Describe() : [summary]) await Console.Out.WriteLineAsync(line);

@@ -52,8 +52,19 @@ internal sealed class RangeOptions(SortTypeOption type)
     /// <returns>Advice for the user; null: the bounds fit.</returns>
     public async Task<string?> FindMismatchAsync(ParseResult parsed, Func<Task<DynamoItem?>> readFirst)
     {
-        string[] bounds = [.. new[] { _from, _above, _to, _below }.SelectMany(bound => bound.PartsOf(parsed).Take(1))];
+        string[] bounds = [.. BoundsOf(parsed).Select(parts => parts[0])];
         if (!SortMismatch.IsPossible(bounds, type.Of(parsed))) return null;
         return await readFirst() is { } item ? SortMismatch.AdviceFor(bounds, type.Of(parsed), item.Sort) : null;
     }
+
+    /// <summary>As <see cref="FindMismatchAsync"/>, by <see cref="SortMismatch.StrictAdviceFor"/>.</summary>
+    public async Task<string?> FindAnyMismatchAsync(ParseResult parsed, Func<Task<DynamoItem?>> readFirst)
+    {
+        var bounds = BoundsOf(parsed);
+        if (bounds.Length == 0) return null;
+        return await readFirst() is { } item ? SortMismatch.StrictAdviceFor(bounds, type.Of(parsed), item.Sort) : null;
+    }
+
+    private string[][] BoundsOf(ParseResult parsed) =>
+        [.. new[] { _from, _above, _to, _below }.Select(bound => bound.PartsOf(parsed)).Where(parts => parts.Length > 0)];
 }

@@ -25,9 +25,44 @@ internal static class SortMismatch
             where SortSyntax.FormatParts(stored, [type]) is not null
             from bound in bounds
             where Misleads(bound, type)
-            select $"the sort keys are encoded {Name(type)}s, but '{bound}' is compared as text: add --sort-type {Name(type)}")
+            select AdviceToAdd(type, bound))
             .FirstOrDefault();
     }
+
+    /// <summary>For a delete: judges every part of the bounds, and takes no text for a number unless it is told to.</summary>
+    /// <param name="bounds">The parts of each bound, as typed.</param>
+    /// <param name="stored">Some sort key of the collection.</param>
+    /// <returns>Null: the bounds fit the key.</returns>
+    public static string? StrictAdviceFor(IReadOnlyList<string[]> bounds, IReadOnlyList<SortType> types, DynamoSortKey stored)
+    {
+        foreach (var (index, part) in PartsOf(stored).Index())
+        {
+            string[] typed = [.. bounds.SelectMany(bound => bound.Skip(index).Take(1))];
+            SortType[] given = [.. types.Skip(index).Take(1)];
+            if (typed.Length == 0) break;
+            if (given.Length == 0 && SortSyntax.Format(part, SortType.Number) is not null)
+                return AdviceToAdd(SortType.Number, typed[0]) + PlaceOf(index);
+            if (AdviceFor(typed, given, part) is { } advice) return advice + PlaceOf(index);
+        }
+        return null;
+
+        static string PlaceOf(int index) => index == 0 ? "" : $" for part {index + 1}";
+    }
+
+    private static IReadOnlyList<DynamoSortKey> PartsOf(DynamoSortKey key)
+    {
+        try
+        {
+            return key.ToParts();
+        }
+        catch (FormatException)
+        {
+            return [key];
+        }
+    }
+
+    private static string AdviceToAdd(SortType type, string bound) =>
+        $"the sort keys are encoded {Name(type)}s, but '{bound}' is compared as text: add --sort-type {Name(type)}";
 
     private static string Name(SortType type) => $"{type}".ToLowerInvariant();
 

@@ -57,7 +57,9 @@ public sealed class DynamoCollection<T>
     public Task<long> DeleteItemsAsync(
         Func<DynamoQuery, DynamoQuery>? select = null, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
-        _client.DeleteItemsAsync(QueryOf(select), _bucket.WithDemand(settings), cancellation);
+        _client.DeleteItemsAsync(
+            QueryOf(all => select is null ? all : select(all) ?? throw new ArgumentException("the query is null", nameof(select))),
+            _bucket.WithDemand(settings), cancellation);
 
     /// <summary>Follows the changes of the items, in the order of the feed and not of their sort keys.</summary>
     /// <remarks>The client also receives, and drops, the changes of longer keys that start with <see cref="Key"/>.</remarks>

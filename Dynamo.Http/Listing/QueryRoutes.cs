@@ -5,9 +5,11 @@ using Dynamo.Core.Listing;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Batches;
 using Dynamo.Http.Documents;
+using Dynamo.Http.Errors;
 using Dynamo.Http.Requests;
 using Dynamo.Http.Routing;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Dynamo.Http.Listing;
 
@@ -76,6 +78,9 @@ internal sealed class QueryRoutes(NodeAccess node)
     private async Task DeleteAsync(HttpContext http)
     {
         Preconditions.Refuse(http.Request, "a delete of a collection's items");
+        // A prefix in a form would be ignored, and all items deleted.
+        if (http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true)
+            throw new ProblemException(400, "a delete of a collection's items takes no body: put the range into the URL", "body");
         var text = new QueryText(http.Request, KnownToDelete);
         var query = QueryOf(http, text, text.SortKey("prefix"));
         var settings = RequestSettings.Fresh(RequestOptions.Of(text));

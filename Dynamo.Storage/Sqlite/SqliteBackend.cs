@@ -84,7 +84,7 @@ internal sealed class SqliteBackend : IBackend
     public string? Scrub(long spareBytes)
     {
         var bytes = new FileInfo(_file).Length;
-        if (spareBytes < bytes) return $"a rewrite of {FileName} needs {(bytes >> 20) + 1} MiB of free space";
+        if (spareBytes < bytes) return $"a rewrite of {FileName} needs {(bytes >> 20) + 1} MiB of free space beyond dynamo.storage.reserve";
         // Freed pages are zeroed, and those that are free already are cut off, so that the copy reuses no old bytes.
         lock (_writing) _writer.Connection.Execute("PRAGMA secure_delete = ON");
         try

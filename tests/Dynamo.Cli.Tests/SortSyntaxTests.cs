@@ -52,6 +52,22 @@ public sealed class SortSyntaxTests
         Assert.Equal(["query", "delete-items"], onCollections.Select(command => command.Name));
     }
 
+    [Theory]
+    [InlineData("bob 15", "", "bob #5", "add --sort-type number for part 2")]
+    [InlineData("bob 15", "Text Number", "bob five", "check --sort-type for part 2")]
+    [InlineData("1,000", "", "#5", "add --sort-type number")]
+    [InlineData("bob 15", "Text Number", "bob #5", null)]
+    [InlineData("bob", "", "bob #5", null)]
+    [InlineData("15", "", "5", null)]
+    public void A_delete_checks_every_part_of_its_bounds(string bound, string types, string stored, string? advice)
+    {
+        var key = DynamoSortKey.FromParts(
+            stored.Split(' ').Select(part => part[0] == '#' ? DynamoSortKey.ParseNumber(part[1..]) : DynamoSortKey.FromText(part)));
+        SortType[] given = [.. types.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Enum.Parse<SortType>)];
+
+        Assert.Equal(advice, SortMismatch.StrictAdviceFor([bound.Split(' ')], given, key)?.Split(": ")[^1]);
+    }
+
     [Fact]
     public void Sort_types_are_completed() =>
         Assert.Contains("number", CommandTree.Create().Parse("get k --sort-type n").GetCompletions().Select(c => c.Label));

@@ -182,6 +182,7 @@ public sealed class ItemTests(HttpNode node) : IClassFixture<HttpNode>
         foreach (var query in (string[])["prefix=", "from=", "above=", "to=", "below", "sort=b", "allow-stale=true"])
             Assert.Equal(400, (await node.SendAsync("DELETE", $"{collection}?{query}", null)).Status);
         Assert.Equal(400, (await node.SendAsync("DELETE", collection, null, ("If-Match", "\"x\""))).Status);
+        Assert.Equal(400, (await node.SendAsync("DELETE", collection, new StringContent("prefix=b"))).Status);
 
         Assert.Equal(200, (await node.GetAsync($"{Bucket}/keys/k?sort=a")).Status);
     }

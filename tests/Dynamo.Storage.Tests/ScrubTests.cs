@@ -86,7 +86,7 @@ public sealed class ScrubTests : IDisposable
         Directory.CreateDirectory(_folder.Data);
         using var backend = new SqliteBackend(_folder.Data, OpenMode.Writable);
 
-        Assert.Equal("a rewrite of store.sqlite needs 1 MiB of free space", backend.Scrub(spareBytes: 0));
+        Assert.Equal("a rewrite of store.sqlite needs 1 MiB of free space beyond dynamo.storage.reserve", backend.Scrub(spareBytes: 0));
     }
 
     [Fact]
