@@ -90,7 +90,10 @@ public sealed class ClusterBackup(
             {
                 progress?.Report(new BackupProgress("starting again, because nodes have restarted", 0, 0));
                 var tracker = TrackerOf(node, cluster);
+                var founding = cluster.State.Header.FoundingId;
                 cluster = await tracker.RefreshAsync();
+                if (cluster.State.Header.FoundingId != founding)
+                    throw new BackupException("no backup was made: nodes have restarted empty, and founded the cluster again");
                 node = tracker.Contact;
             }
         }

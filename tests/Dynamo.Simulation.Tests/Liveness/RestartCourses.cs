@@ -52,6 +52,23 @@ internal static class RestartCourses
         return restart.UnsafeStops;
     }
 
+    /// <summary>All nodes restart empty during a backup.</summary>
+    /// <returns>The backup's failure.</returns>
+    public static string? EmptyDuringBackup(ScriptedRun run)
+    {
+        run.Put([.. Enumerable.Range(0, 40).Select(i => new Key(Workload.Plain, $"k{i}"))]);
+        var backup = new BackupOperator(run.Cluster, run.Workload, new Random(1)).TryBackUpAsync(run.Nodes[..1]);
+        var (world, hasSnapshot) = (run.Cluster.World, false);
+        world.Arrived += (_, message) => hasSnapshot |= message is SnapshotCoverage;
+        Assert.True(world.RunUntil(() => hasSnapshot, TimeSpan.FromSeconds(30)));
+        var command = world.Network.Process(BackupMutations.BackupProcess);
+        command.Pause();
+        run.Cluster.StartEmpty(run.Nodes);
+        run.Pass(8);
+        command.Resume();
+        return run.Await(backup);
+    }
+
     /// <summary>Two nodes restart in turn during each of the backup's first two attempts. The first is its contact.</summary>
     public static IEnumerable<Violation> RestartDuringBackup(ScriptedRun run)
     {
