@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Dynamo.Client;
-using Dynamo.Client.Turns;
 using Microsoft.Extensions.Caching.Distributed;
 
 namespace Dynamo.Caching;

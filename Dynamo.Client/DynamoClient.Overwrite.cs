@@ -1,5 +1,4 @@
 using Dynamo.Client.Proxy;
-using Dynamo.Client.Turns;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Client;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -48,7 +47,7 @@ internal sealed class SavedAddresses(Func<NodeAddress, bool> isAdmitted, Func<No
     // A node that has joined a renamed cluster has got the saved addresses by gossip.
     private ImmutableArray<NodeId> Hidden(ClusterView view)
     {
-        if (!HasFormerName && !FormerNames.Of(view.State).Any()) return [];
+        if (!HasFormerName && !view.State.Entries.All(EntryTag.FormerName).Any()) return [];
         var mayBeNewCopy = HasFormerName && HasMoved;
         return [.. Unanswered(view).Where(member => mayBeNewCopy || isOfOtherCluster(member.Address)).Select(member => member.Id)];
     }

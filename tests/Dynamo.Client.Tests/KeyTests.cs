@@ -1,5 +1,4 @@
 using System.Text;
-using Dynamo.Client.Turns;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Client.Tests;

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Dynamo.Client.Turns;
 using Dynamo.Protocol;
 using Dynamo.Tests.Support;
 

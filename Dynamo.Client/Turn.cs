@@ -1,6 +1,6 @@
 using Dynamo.Client.Proxy;
 
-namespace Dynamo.Client.Turns;
+namespace Dynamo.Client;
 
 /// <summary>One operation's place in a <see cref="KeyQueue"/>.</summary>
 /// <param name="kind">Neighbours of an equal kind share one write. Null: the operation shares none.</param>

@@ -1,6 +1,6 @@
 using Dynamo.Client.Proxy;
 
-namespace Dynamo.Client.Turns;
+namespace Dynamo.Client;
 
 /// <summary>
 /// The running and waiting operations of one key. Their blocked callers complete the running one's calls, so that no

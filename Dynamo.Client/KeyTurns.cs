@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Dynamo.Client.Proxy;
 
-namespace Dynamo.Client.Turns;
+namespace Dynamo.Client;
 
 /// <summary>
 /// Runs the operations on one key in the order of their calls (docs/decisions/requests.md). An operation whose wait has
