@@ -56,8 +56,8 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     }
 
     /// <summary>
-    /// Akka.Remote drops what is sent to a node by another address than its own: by "localhost", or by an IP address where the node has a name. So
-    /// each silent contact is asked for its own address, and then for the directory.
+    /// Akka.Remote drops what is sent to a node by another address than its own: by "localhost", or by an IP address
+    /// where the node has a name. So each silent contact is asked for its own address, and then for the directory.
     /// </summary>
     public void LookForContacts()
     {

@@ -54,7 +54,9 @@ internal sealed class Mismatches
     public bool Disown(NodeId member)
     {
         if (IsEmpty) return false;
-        var namesakes = _peers.Values.Where(peer => peer.Node == member && peer is { Kind: Refusal.OtherCluster, IsNamesake: false }).ToList();
+        var namesakes = _peers.Values
+            .Where(peer => peer.Node == member && peer is { Kind: Refusal.OtherCluster, IsNamesake: false })
+            .ToList();
         namesakes.ForEach(peer => peer.IsNamesake = true);
         return namesakes.Count > 0;
     }

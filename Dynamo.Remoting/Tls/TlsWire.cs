@@ -42,7 +42,8 @@ internal sealed class TlsWire : Wire
     }
 
     /// <inheritdoc cref="AsServer"/>
-    public static Task<Wire> AsClient(Socket socket, Stream plain, TlsSettings tls, Address remote, ILoggingAdapter log, CancellationToken timeout)
+    public static Task<Wire> AsClient(
+        Socket socket, Stream plain, TlsSettings tls, Address remote, ILoggingAdapter log, CancellationToken timeout)
     {
         var own = tls.RequireMutualAuthentication ? tls.Chain() : null;
         return Authenticated(socket, plain, own, (stream, refused) => stream.AuthenticateAsClientAsync(

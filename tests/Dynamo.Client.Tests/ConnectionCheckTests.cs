@@ -28,7 +28,8 @@ public sealed class ConnectionCheckTests(Peers peers) : ClientTest(peers)
         }));
         foreach (var node in Walk) Play(node, NodePaths.Coordinator, Sys.ActorOf(Props.Create(() => new Coordinator(node == swapped))));
 
-        var put = await dynamo.TryPutAsync("cart", new byte[1], DynamoContext.None, new(Timeout: isServed ? null : TimeSpan.FromSeconds(2)));
+        var settings = new RequestSettings(Timeout: isServed ? null : TimeSpan.FromSeconds(2));
+        var put = await dynamo.TryPutAsync("cart", new byte[1], DynamoContext.None, settings);
 
         Assert.Equal((isServed, false), (put.IsDone, put.Error?.MayHaveTakenEffect ?? false));
     }

@@ -30,7 +30,8 @@ public sealed class TwoClustersTests : IAsyncLifetime
         var error = await Task.Run(lines.Take);
         Assert.All(Options.Contacts, contact => Assert.Contains($"at {contact}", error, StringComparison.Ordinal));
 
-        var home = _clusters.Single(cluster => dynamo.KnownDirectory!.State.Present.Single().Address == cluster.AddressOf(cluster.Nodes[0]));
+        var followed = dynamo.KnownDirectory!.State.Present.Single().Address;
+        var home = _clusters.Single(cluster => followed == cluster.AddressOf(cluster.Nodes[0]));
         await home.CrashAsync(home.Nodes[0]);
         await Assert.ThrowsAsync<DynamoUnavailableException>(
             () => dynamo.PutAsync("order", Value, DynamoContext.None, new(Timeout: 6 * Options.AttemptTimeout)));

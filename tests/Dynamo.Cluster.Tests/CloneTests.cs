@@ -72,7 +72,8 @@ public sealed class CloneTests : IDisposable
 
     // A command of the page, without the program and the contact.
     private static string Command(string word) =>
-        TutorialTests.Blocks(Page, "sh").Single(block => block.Contains(word, StringComparison.Ordinal)).Split(" --contact")[0]["dynamo ".Length..];
+        TutorialTests.Blocks(Page, "sh").Single(block => block.Contains(word, StringComparison.Ordinal))
+            .Split(" --contact")[0]["dynamo ".Length..];
 
     private static Task StartAsync(HostProcess[] nodes, int index, string settings) => nodes[index].StartAsync($$"""
         {{settings}}

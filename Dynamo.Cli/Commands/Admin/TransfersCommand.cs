@@ -20,7 +20,8 @@ internal static class TransfersCommand
     {
         var watch = Watch.Option();
         var wait = CommandLine.Flag("--wait", "First wait until the committed plan has ended. Exits 3 if it is cleared.");
-        return AdminCall.Make(new Command("transfers", "Shows partitions in transfer: source, target, amount, rate, and what each waits for.") { watch, wait }, call =>
+        const string Description = "Shows partitions in transfer: source, target, amount, rate, and what each waits for.";
+        return AdminCall.Make(new Command("transfers", Description) { watch, wait }, call =>
         {
             if (call.Get(wait))
                 return call.Get(watch) is null ? WaitAsync(call) : throw new UsageException("--wait cannot be combined with --watch");
@@ -45,7 +46,8 @@ internal static class TransfersCommand
         if (first.Ring.PartitionCount == 0) throw new FailedException($"node {first.Node} has no ring yet");
         var (fate, ring, nodes) = await new ClusterPoll(call, first).UntilAsync(
             PollAsync, poll => poll.Fate != PlanFate.Pending, TimeSpan.MaxValue);
-        if (fate == PlanFate.Dropped) throw new FailedException("the plan was cleared, or dropped by a later change: see 'dynamo admin status'");
+        if (fate == PlanFate.Dropped)
+            throw new FailedException("the plan was cleared, or dropped by a later change: see 'dynamo admin status'");
         if (call.IsJson) PrintJson(ring, nodes, toGo: null);
         else PrintTable(ring, nodes, toGo: null);
         return ExitCodes.Done;
