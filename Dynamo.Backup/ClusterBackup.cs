@@ -86,14 +86,15 @@ public sealed class ClusterBackup(
                 return await SaveAsync(node, cluster, site, parts, mayRetake: retakesLeft-- > 0);
             }
             // All snapshots are taken again: an old one may hold a value whose tombstone a new one has reaped.
-            catch (SnapshotsLostException)
+            catch (SnapshotsLostException lost)
             {
                 progress?.Report(new BackupProgress("starting again, because nodes have restarted", 0, 0));
                 var tracker = TrackerOf(node, cluster);
                 var founding = cluster.State.Header.FoundingId;
                 cluster = await tracker.RefreshAsync();
                 if (cluster.State.Header.FoundingId != founding)
-                    throw new BackupException("no backup was made: nodes have restarted empty, and founded the cluster again");
+                    throw new BackupException(
+                        "no backup was made: nodes have restarted empty, and founded the cluster again", lost);
                 node = tracker.Contact;
             }
         }
