@@ -11,7 +11,6 @@ namespace Dynamo.Backup;
 internal sealed class PartitionParts(ClusterStores stores, IReadOnlyList<StoreCopy> copies, PartStore parts, IProgress<BackupProgress>? progress, CancellationToken cancellation)
 {
     private const int PartitionsAtOnce = 4;
-    private const string Mismatch = "its records do not match the announced digest";
     private readonly ConcurrentBag<PartChain> _saved = [];
     private long _bytesRead;
 
@@ -40,7 +39,8 @@ internal sealed class PartitionParts(ClusterStores stores, IReadOnlyList<StoreCo
         if (await parts.FindAsync(digests, cancellation) is not { } part)
         {
             part = await parts.SaveAsync(partition, [.. digests.Select(d => d.Hash)], to => distinct is [var only] ? CopyAsync(only, to) : MergeAsync(distinct, to), cancellation);
-            if (distinct is [var sender] && part.Content.Hash != digests[0].Hash) throw new NodeLostException(sender.Node, Mismatch);
+            if (distinct is [var sender] && part.Content.Hash != digests[0].Hash)
+                throw new NodeLostException(sender.Node, NodeLostException.WrongDigest);
         }
         _saved.Add(part);
 
@@ -65,7 +65,7 @@ internal sealed class PartitionParts(ClusterStores stores, IReadOnlyList<StoreCo
         }
         // The node skips records that became unreadable after it had hashed them.
         if (Convert.ToHexStringLower(hash.GetHashAndReset()) != from.Partitions[partition].Hash)
-            throw new NodeLostException(from.Node, Mismatch);
+            throw new NodeLostException(from.Node, NodeLostException.WrongDigest);
     }
 
     private async IAsyncEnumerable<BackupPage> PagesAsync(StoreCopy from, int partition)

@@ -54,7 +54,9 @@ internal sealed class ClusterStores : IDisposable
     /// <summary>Whether a lost node has restarted meanwhile, and serves again.</summary>
     public async Task<bool> HasLostNodeRestartedAsync()
     {
-        var statuses = await Task.WhenAll(_stores.Where(store => IsLost(store.Node)).Select(store => store.TryStatusAsync()));
+        // A node that has sent wrong records still had its snapshot.
+        var lost = _stores.Where(store => _lost.GetValueOrDefault(store.Node) is not (null or NodeLostException.WrongDigest));
+        var statuses = await Task.WhenAll(lost.Select(store => store.TryStatusAsync()));
         return statuses.Any(status => status is { RingEpoch: > 0 } && _nodes.Now - status.Uptime >= _restartsCountFrom);
     }
 
