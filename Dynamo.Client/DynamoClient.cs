@@ -387,9 +387,9 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         RestartIfTerminated(site);
         var measured = MeasuredRequest.Begin(request);
         var call = new Call<T>(measured?.Marked(request) ?? request, form, _options, timeout, Now, cancellation);
-        site.Submit(call);
-        // The call may have been made after the proxy ended.
+        // Once submitted, the call may have been sent, so only the stopping proxy can say how it ends.
         if (_isDisposed) call.EndAtOnce(new ObjectDisposedException(nameof(DynamoClient)));
+        else site.Submit(call);
         var result = cancellation.CanBeCanceled ? call.Result.WaitAsync(cancellation) : call.Result;
         return measured?.EndAsync(result, call, site) ?? result;
     }
