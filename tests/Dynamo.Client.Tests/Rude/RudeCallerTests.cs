@@ -102,14 +102,12 @@ public sealed class RudeCallerTests(RudeCallerTests.Nodes nodes) : IClassFixture
         }
     }
 
+    /// <summary>The read of each overwrite has overtaken all earlier writes, whatever the timing.</summary>
     public class TakesNoTurns : Mutation
     {
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
             targetMethod!.Name == nameof(Client.OverwriteAsync) && args is [DynamoKey key, ReadOnlyMemory<byte> value, ..]
-                ? ReadAndPutAsync(key, value.ToArray()) : base.Invoke(targetMethod, args);
-
-        private async Task<PutResult> ReadAndPutAsync(DynamoKey key, byte[] value) =>
-            await Client.PutAsync(key, value, (await Client.GetAsync(key)).Context);
+                ? Client.PutAsync(key, value, DynamoContext.None) : base.Invoke(targetMethod, args);
     }
 
     /// <summary>Loses the put after one that no message holds.</summary>
