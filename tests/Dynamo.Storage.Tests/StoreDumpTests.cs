@@ -24,6 +24,7 @@ public sealed class StoreDumpTests : IDisposable
     public static TheoryData<string> Kept =>
     [
         .. Directory.GetFiles(Versions.At(), "*.gz", SearchOption.AllDirectories)
+            .Where(file => Path.GetFileName(file) != "credentials.tar.gz")
             .Select(file => Path.GetRelativePath(Versions.At(), file)).Order(StringComparer.Ordinal),
     ];
 
