@@ -1,3 +1,4 @@
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Versioning;
@@ -22,10 +23,9 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
         var (request, bucket) = (call.Request, context.OptionsOf(call.Request.Key.Bucket));
         read ??= new(
             request.Key, request.Quorum.Over(bucket.Quorum), bucket.Conflicts, call.Deadline, context.View,
-            request is GetRequest { IsQueried: true })
-        {
-            ProvesAbsenceForW = request is PutRequest { Terms.Condition: PutCondition.IfContext } ? bucket.Quorum.W : null,
-        };
+            request is GetRequest { IsQueried: true });
+        if (request is PutRequest { Terms.Condition: PutCondition.IfContext, IsDelete: false, Context.IsEmpty: false })
+            read.ProveAbsence(bucket.Quorum.W, context.View);
         var get = new QuorumGet(context, call, read);
         if (!context.Spares.TakeFullRead(context.Now)) read.ChooseSpares(context.Spares, context.View);
         if (read.HasSpares) context.GetsWithSpares.Enqueue(get);
@@ -93,7 +93,7 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
         Context.Spares.Answered(Context.Now - StartedAt);
         switch (Call.Request, outcome)
         {
-            case (_, Outcome.NotMet) when !Coordination.Abstainers.IsEmpty && Context.Admission.TryDefer(Call): break;
+            case (_, Outcome.NotMet) when !Coordination.Abstainers.IsEmpty && TryDefer(): break;
             case (PutRequest, Outcome.Found found):
                 if (QuorumPut.StartAfterRead(Context, Call, found, Coordination.First) is { } failed) Reply(failed);
                 break;
@@ -110,6 +110,11 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
             default: Reply(outcome); break;
         }
     }
+
+    // A stopping node is about to end, and a fallback then takes its place.
+    private bool TryDefer() => Coordination.Abstainers.Any(node => StopNotices.IsGiven(Context.View.State, node))
+        ? Context.Admission.TryDeferToNextSweep(Call)
+        : Context.Admission.TryDefer(Call);
 
     private void Settle(Outcome.Found found)
     {

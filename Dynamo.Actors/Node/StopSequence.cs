@@ -54,9 +54,10 @@ internal sealed class StopSequence(ActorSystem system, IActorRef node, TimeSpan 
         {
             TellClients((await DrainAsync()).Owners);
             owners = (await AwaitRequestsAsync()).Owners;
-            var handoff = HandOffAsync(owners);
-            await Task.WhenAll(GiveNoticeAsync(owners), handoff);
-            result = await handoff;
+            var handoff = new StopStep(system, timeout, cancellation);
+            // The notice comes first, because it tells the peers why the node abstains from reads during its handoff.
+            await GiveNoticeAsync(owners);
+            result = await HandOffAsync(handoff, owners);
             // Once more, because a directory from a peer without the notice has erased the first hint.
             TellClients(owners);
             await system.Pause(LastRefusals, cancellation);
@@ -105,11 +106,10 @@ internal sealed class StopSequence(ActorSystem system, IActorRef node, TimeSpan 
             view, state => StopNotices.Give(state, view.Self), state => StopNotices.IsGiven(state, view.Self));
     }
 
-    private async Task<HandoffResult> HandOffAsync(Placement? owners)
+    private async Task<HandoffResult> HandOffAsync(StopStep step, Placement? owners)
     {
         if (owners is null) return HandoffResult.Skipped(CleanStops.DoesNotServe);
         if (CleanStops.WhyNotBegin(owners) is { } obstacle) return HandoffResult.Skipped(obstacle);
-        var step = new StopStep(system, timeout, cancellation);
         return await step.TryAskAsync<object>(node, new BeginHandoff()) switch
         {
             null => HandoffResult.TimedOut("this node's disk did not finish its commits"),

@@ -42,6 +42,10 @@ public sealed class GetCoordination : Coordination
     private ulong _refusers;
     private ulong _takers;
 
+    // Set by ProveAbsence: the W of the puts that the read must overlap, and the healthy primaries.
+    private int? _overlappedW;
+    private ulong _possibleHolders;
+
     /// <param name="view">The current view; its ring is not empty.</param>
     /// <param name="isQueried">See <see cref="ReadPurpose.QueriedGet"/>.</param>
     public GetCoordination(
@@ -83,7 +87,7 @@ public sealed class GetCoordination : Coordination
     private protected override Verdict CurrentVerdict => Quorum.Verdict switch
     {
         Verdict.Met when LacksFormer => Quorum.IsComplete ? Verdict.Unreachable : Verdict.Pending,
-        Verdict.Met when AwaitsTaker => Verdict.Pending,
+        Verdict.Met when AwaitsTaker || AwaitsPossibleHolder => Verdict.Pending,
         // A fallback's answer says nothing about the writes that the primaries hold.
         Verdict.Met when IsBeforeUpdate && Quorum.IsPrimaryPending && Quorum.PrimaryCount < Quorum.Needed.Answers =>
             Verdict.Pending,
@@ -99,16 +103,14 @@ public sealed class GetCoordination : Coordination
 
     private bool AwaitsTaker => (Quorum.Acks.Acked & _takers) == 0 && Quorum.IsAnyPending(_takers);
 
+    // A put that fallbacks helped to acknowledge may be on one primary alone.
+    private bool AwaitsPossibleHolder => Quorum.IsAnyPending(_possibleHolders) && Merged.Siblings.IsEmpty;
+
     private bool IsBeforeUpdate { get; init; }
 
     // Fewer primaries may all have missed a write, and so may the current ones while N changes.
-    private bool OverlapsWriteQuorum => Replicas.Move is null
-        && Quorum.ShortfallOf(Replicas.Groups(Math.Max(1, Replicas.Primaries.Length - MinWriteQuorum + 1))) is null;
-
-    private int MinWriteQuorum => Math.Min(_writeQuorum, ProvesAbsenceForW ?? _writeQuorum);
-
-    /// <summary>The bucket's W, if the read is to find out whether the key <see cref="Outcome.Found.IsSurelyAbsent"/>.</summary>
-    internal int? ProvesAbsenceForW { get; init; }
+    private bool OverlapsWriteQuorum => _overlappedW is { } w && Replicas.Move is null
+        && Quorum.ShortfallOf(Replicas.Groups(Math.Max(1, Replicas.Primaries.Length - w + 1))) is null;
 
     /// <summary>
     /// The read that precedes an update of a data type. Every update needs one: on a replica that missed a delete, even
@@ -130,6 +132,16 @@ public sealed class GetCoordination : Coordination
     }
 
     public override bool IsAwaited(int place) => _hadSpares ? !IsReplied : base.IsAwaited(place);
+
+    /// <summary>
+    /// Call before <see cref="Begun"/>, to find out whether the key <see cref="Outcome.Found.IsSurelyAbsent"/>. A read
+    /// that finds nothing then waits for every healthy primary.
+    /// </summary>
+    internal void ProveAbsence(int bucketW, ClusterView view)
+    {
+        _overlappedW = Math.Min(_writeQuorum, bucketW);
+        _possibleHolders = HealthyPrimaries(view);
+    }
 
     /// <summary>
     /// Call before <see cref="Begun"/>. The first participant and the best healthy primaries make the quorum, and the
@@ -239,8 +251,7 @@ public sealed class GetCoordination : Coordination
     public void HeardRefuser(int place, ClusterView view, List<Effect> effects)
     {
         if (IsReplied) return;
-        for (var other = 0; _refusers == 0 && other < _first; other++)
-            if (Participants[other].IsPrimary && view.IsHealthy(Participants[other].Node)) _takers |= Bit(other);
+        if (_refusers == 0) _takers = HealthyPrimaries(view);
         (_refusers, _takers) = (_refusers | Bit(place), _takers & ~Bit(place));
         AskSpares(effects);
     }
@@ -267,7 +278,7 @@ public sealed class GetCoordination : Coordination
 
     private protected override Outcome Success() => new Outcome.Found(Merged, Quorum.AckCount)
     {
-        IsSurelyAbsent = ProvesAbsenceForW is not null && Merged.Siblings.IsEmpty && OverlapsWriteQuorum,
+        IsSurelyAbsent = Merged.Siblings.IsEmpty && OverlapsWriteQuorum,
     };
 
     private protected override Outcome NotMet(string when)
@@ -275,6 +286,8 @@ public sealed class GetCoordination : Coordination
         if (!Abstainers.IsEmpty) when += $"; refilling the partition or unable to read the key: {string.Join(", ", Abstainers)}";
         if (Quorum.Verdict == Verdict.Met && AwaitsTaker)
             return new Outcome.NotMet($"only primaries that refuse writes answered{when}", Quorum.AckCount + 1, Quorum.AckCount);
+        if (Quorum.Verdict == Verdict.Met && AwaitsPossibleHolder)
+            return new Outcome.NotMet($"a primary that may hold the key did not answer{when}", Quorum.AckCount + 1, Quorum.AckCount);
         if (Quorum.Verdict == Verdict.Met && FormerShortfall is var (needed, had))
         {
             var reason = $"N is changing, and {had} of the {needed} former primaries needed answered";
@@ -336,12 +349,21 @@ public sealed class GetCoordination : Coordination
         foreach (var known in _known)
             if (known.Digest != _known[0].Digest) AskSpares(effects);
         if (Quorum.Verdict != Verdict.Met) return;
+        if (AwaitsPossibleHolder) AskSpares(effects);
         for (; _spares != 0; _spares &= _spares - 1) Quorum.Fail(BitOperations.TrailingZeroCount(_spares));
     }
 
     private void AskSpares(List<Effect> effects)
     {
         for (; _spares != 0; _spares &= _spares - 1) effects.Add(Question(BitOperations.TrailingZeroCount(_spares)));
+    }
+
+    private ulong HealthyPrimaries(ClusterView view)
+    {
+        var places = 0UL;
+        for (var place = 0; place < _first; place++)
+            if (Participants[place].IsPrimary && view.IsHealthy(Participants[place].Node)) places |= Bit(place);
+        return places;
     }
 
     private bool IsSettled(int place) => Quorum.HasAnswered(place) || (_emptyHanded & Bit(place)) != 0;

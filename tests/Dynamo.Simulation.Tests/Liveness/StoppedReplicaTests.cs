@@ -5,6 +5,7 @@ using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Node;
 using Dynamo.Actors.Storage;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -17,6 +18,7 @@ namespace Dynamo.Simulation.Tests.Liveness;
 public sealed class StoppedReplicaTests
 {
     private static readonly Scenario WithRegisters = Scenario.Usual with { HasRegisters = true };
+    private static readonly Key[] Keys = [.. Enumerable.Range(0, 32).Select(i => new Key(Workload.Plain, $"k{i}"))];
 
     // Below feature level 0.12.0, the mark of the handoff announces the stop.
     [Theory]
@@ -145,6 +147,37 @@ public sealed class StoppedReplicaTests
         Assert.Equal(HandoffResult.Failed("the ring has changed"), run.Await(stop));
         Assert.False(HandoffCourses.IsMarked(run, node));
         Assert.Empty(run.Cluster.World.Crashes);
+    });
+
+    [Fact]
+    public void No_conditional_put_is_refused_for_a_put_that_restarted_primaries_lack() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 5, Overrides: "dynamo.hints { batch = 1, interval = 60s }\n"));
+        run.Cluster.World.StallsRepair = true;
+        run.Kill(run.Nodes[..2]);
+        var puts = run.Send(Keys.Select(key => new Operation(Verb.Put, key)));
+        run.Start(run.Nodes[..2]);
+
+        var swaps = run.Send(puts.Select(put => new Operation(Verb.PutIfUnchanged, put.Key) { Basis = put, Saw = [put.Number] }));
+
+        Assert.All(swaps, swap => Assert.True(swap.IsOk, $"{swap}"));
+    });
+
+    [Fact]
+    public void Gets_from_all_replicas_succeed_throughout_a_clean_stop() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 4));
+        var node = run.Nodes[0];
+        run.Put(Keys);
+        run.Pass(1);
+        run.Workload.Quorums[Workload.Plain] = QuorumRules.Default with { R = 3 };
+        run.Cluster.Stop(node, () => { });
+        var mode = CurrentMode.Of(node.Process.System!);
+        Assert.True(run.Cluster.World.RunUntil(() => mode.Value.RefusesWrites, TimeSpan.FromSeconds(5)));
+
+        var gets = run.Send(Keys.Select(key => new Operation(Verb.Get, key)));
+
+        Assert.All(gets, get => Assert.True(get is { IsOk: true, Shown.Count: 1 }, $"{get}"));
     });
 
     [Fact]
