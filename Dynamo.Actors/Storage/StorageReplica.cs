@@ -14,8 +14,10 @@ using Dynamo.Remoting;
 namespace Dynamo.Actors.Storage;
 
 /// <summary>
-/// The node's copy of its partitions. Answers batches of reads at once if the records are in memory, and batches of writes when the engine has made them as
-/// durable as configured. All that may wait for the disk is left to a <see cref="ReplicaReader"/>, so that this actor can share a thread with those that ask it.
+/// The node's copy of its partitions. Answers batches of reads at once if the records are in memory, and batches of
+/// writes when the engine has made them as durable as configured. All that may wait for the disk is left to a
+/// <see cref="ReplicaReader"/>, so that this actor can share a thread with those that ask it.
+/// <see cref="StoreAdmission"/> decides which requests it refuses.
 /// </summary>
 internal sealed class StorageReplica : UntypedActor
 {
@@ -53,8 +55,12 @@ internal sealed class StorageReplica : UntypedActor
 
     private ClusterState State => _acceptor.View.State;
 
-    private bool RefusesWrites => _mode.Value.RefusesWrites;
+    private StoreAdmission Admission => new(
+        IsHandingOff: _mode.Value.RefusesWrites, IsSenderFenced: _fenced.Has(Sender), _engine.Space.Room, _requestTimeout);
 
+    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+
+    // Responses to reads say that the store has failed or is full, once all peers can read that flag.
     private bool TellsRefusal => _level >= FeatureLevel.V070 && (_engine.Failure ?? _engine.Space.Refusal) is not null;
 
     /// <param name="readers"><see cref="ReplicaReader"/>s that take turns with the reads of gets.</param>
@@ -69,86 +75,42 @@ internal sealed class StorageReplica : UntypedActor
 
     protected override void OnReceive(object message)
     {
+        // Records must not cross between an old store and another. The sender gets no response, not even a refusal.
+        if (message is StoreRequest request && _fence.Blocks(request, Sender)) return;
         switch (message)
         {
-            case StoreRequest request when _fence.Blocks(request, Sender): break;
-            // Fallbacks acknowledge the writes that this node refuses, so it abstains from reads like a refilling replica.
-            case ReadBatch reads when RefusesWrites:
-                Sender.Tell(new ReadAnswers(ImmutableArray.CreateRange(reads.Items, _ => ReadAnswer.Failed)));
-                break;
-            case KeysRequest { AllowsStale: false } or ItemsRequest { AllowsStale: false } when RefusesWrites:
-                Sender.Tell(new AdminRefused($"node {_self} is stopping"));
-                break;
-            case ReadBatch reads: Read(reads); break;
-            case StepBatch steps when RefusesWrites || _fenced.Has(Sender): Sender.Tell(Votes.Abstaining(steps)); break;
-            case StepBatch { Notify: not null } own when IsHungBeyond(own.Deadline): Sender.Tell(Votes.Abstaining(own)); break;
-            case StepBatch steps: _acceptor.Begin(steps, Sender, _reads, NextReader); break;
-            case Acceptor.Performed steps: OnDone(_acceptor.Finish(steps)); break;
-            // The sync follows all writes that this actor has taken.
-            case HeldKeysRequest:
-                _engine.SyncAsync().PipeTo(_scanner, Sender, () => message, _ => message);
-                break;
+            case ReadBatch reads: OnReads(reads); break;
+            case ItemsRequest items: OnItems(items); break;
+            case KeysRequest keys: OnKeys(keys); break;
+            case HeldKeysRequest held: OnHeldKeys(held); break;
+            case ExplainRequest explain: OnExplain(explain); break;
             case SliceRequest: NextReader().Forward(message); break;
-            case ItemsRequest items:
-                _engine.NoteReads(Math.Min(items.Max, PageMerge.MaxKeys));
-                NextReader().Forward(TellsRefusal ? new WhileRefusing(items) : items);
-                break;
-            case KeysRequest keys when TellsRefusal: _scanner.Forward(new WhileRefusing(keys)); break;
-            case KeyStatesRequest or KeysRequest or ScanRequest: _scanner.Forward(message); break;
-            case ExplainRequest asked: _scanner.Forward(new ExplainHere(asked.Key, _repairs.LastOf(asked.Key, Context.System.Scheduler.MonotonicClock))); break;
-            case ViewChanged changed:
-                _fenced.Use(changed.View.State);
-                _level = changed.View.Level;
-                _acceptor.View = changed.View;
-                _engine.UseFeatureLevel(_level);
-                break;
-            // The mode has changed already, so the store has every write that this actor will ever take.
-            case BeginHandoff:
-                _engine.WriteAsync([]).PipeTo(Sender, Self, _ => message, e => new AdminRefused(e.GetBaseException().Message));
-                break;
-            // Anti-entropy brings only records that a peer keeps.
-            case WriteBatch writes when RefusesWrites && writes.Items.Any(item => item.Cause != WriteCause.AntiEntropy):
-                Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused));
-                break;
-            case MintBatch when RefusesWrites:
-                Sender.Tell(new Status.Failure(new StoreException("the node is stopping")));
-                break;
-            case WriteBatch writes when _fenced.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
-            case WriteBatch writes when _engine.Space.Room >= DiskRoom.Full || State.HasBypass(writes, Sender):
-                WriteSome(writes);
-                break;
-            case WriteBatch writes:
-                Note(writes);
-                Write(StoreBatches.Merges(writes), OutcomesOf(writes), _ => StoreBatches.All(writes.Count, WriteOutcome.Refused), BatchSpans.Begin(writes, _self));
-                break;
-            // The write would time out in doubt. A refusal lets another node coordinate it.
-            case MintBatch when _engine.CommitDelay >= _requestTimeout:
-                Sender.Tell(new Status.Failure(new StoreException("a commit takes longer than dynamo.request.timeout")));
-                break;
-            case MintBatch mints: Mint(mints); break;
-            case ReapBatch reap:
-                Write([.. reap.Items.Select(i => new DropIf(new RecordKey(i.Key), i.Set))], applied => StoreBatches.Outcomes(_engine, applied.Length), _ => StoreBatches.All(reap.Items.Length, WriteOutcome.Refused));
-                break;
+            case KeyStatesRequest or ScanRequest: _scanner.Forward(message); break;
+
+            case WriteBatch writes: OnWrites(writes); break;
+            case MintBatch mints: OnMints(mints); break;
+            case ReapBatch reaps: OnReaps(reaps); break;
+            case StepBatch steps: OnSteps(steps); break;
+            case Acceptor.Performed steps: OnDone(_acceptor.Finish(steps)); break;
+            case StoreDone done: OnDone(done); break;
+
+            case ViewChanged changed: OnViewChanged(changed.View); break;
+            case BeginHandoff begin: OnBeginHandoff(begin); break;
             case MismatchedPeers peers: _fenced.Use(peers); break;
             case ReportNextStored: _reports.Ask(); break;
-            case StoreDone done: OnDone(done); break;
             default: Unhandled(message); break;
         }
     }
 
-    // A round would wait for this store until its deadline, although another primary could coordinate it.
-    private bool IsHungBeyond(TimeSpan? deadline) =>
-        _engine.CommitDelay is var delay && delay >= _requestTimeout
-        && delay >= deadline - Context.System.Scheduler.MonotonicClock;
+    // ---- reads
 
-    private void OnDone(StoreDone done)
+    private void OnReads(ReadBatch reads)
     {
-        if (!done.Mutations.IsEmpty) _reports.Note(done);
-        done.ReplyTo.Tell(done.Reply);
-    }
-
-    private void Read(ReadBatch reads)
-    {
+        if (Admission.WhyNotRead(allowsStale: false) is not null)
+        {
+            Sender.Tell(new ReadAnswers(ImmutableArray.CreateRange(reads.Items, _ => ReadAnswer.Failed)));
+            return;
+        }
         _engine.NoteReads(reads.Items.Length);
         // On a slow disk, cached reads would wait behind the preloads of others.
         var isBehind = _sharesCachedReads && !_engine.HasSlowReads && Context.MessagesWaiting() >= MaxBacklog;
@@ -162,20 +124,93 @@ internal sealed class StorageReplica : UntypedActor
         else reader.Tell(request, sender);
     }
 
+    private void OnItems(ItemsRequest items)
+    {
+        if (Admission.WhyNotRead(items.AllowsStale) is { } refusal)
+        {
+            RefuseListing(refusal);
+            return;
+        }
+        _engine.NoteReads(Math.Min(items.Max, PageMerge.MaxKeys));
+        NextReader().Forward(TellsRefusal ? new WhileRefusing(items) : items);
+    }
+
+    private void OnKeys(KeysRequest keys)
+    {
+        if (Admission.WhyNotRead(keys.AllowsStale) is { } refusal) RefuseListing(refusal);
+        else _scanner.Forward(TellsRefusal ? new WhileRefusing(keys) : keys);
+    }
+
+    private void RefuseListing(StoreRefusal refusal) => Sender.Tell(new AdminRefused(InWords(refusal, $"node {_self}")));
+
+    // The sync follows all writes that this actor has taken.
+    private void OnHeldKeys(HeldKeysRequest request) =>
+        _engine.SyncAsync().PipeTo(_scanner, Sender, () => request, _ => request);
+
+    private void OnExplain(ExplainRequest request) =>
+        _scanner.Forward(new ExplainHere(request.Key, _repairs.LastOf(request.Key, Now)));
+
     private IActorRef NextReader() => _readers[_lastReader = (_lastReader + 1) % _readers.Length];
 
-    private void Mint(MintBatch mints) => Write(
-        State.GuardedMints(mints), applied => new Minted(applied, _engine.IsSynced), e => new Status.Failure(e),
-        BatchSpans.Begin(mints, _self),
-        mints.Notify is { } actor ? applied => actor.Tell(new DotsAssigned(mints, applied), ActorRefs.NoSender) : null);
+    // ---- writes
+
+    private void OnWrites(WriteBatch writes)
+    {
+        var admission = Admission;
+        var isAntiEntropy = writes.Items.All(item => item.Cause == WriteCause.AntiEntropy);
+        if (admission.WhyNotBatch(isAntiEntropy) is not null) Sender.Tell(AllRefused(writes.Count));
+        else if (admission.IsDiskFull || State.HasBypass(writes, Sender)) WriteAdmitted(writes, admission);
+        else WriteAll(writes);
+    }
+
+    private void WriteAll(WriteBatch writes)
+    {
+        Note(writes);
+        Write(
+            StoreBatches.Merges(writes), OutcomesOf(writes), _ => AllRefused(writes.Count), BatchSpans.Begin(writes, _self));
+    }
+
+    // Judges item by item, so that refused values do not fail the other writes in their batch.
+    private void WriteAdmitted(WriteBatch writes, StoreAdmission admission)
+    {
+        var places = Enumerable.Range(0, writes.Count).Where(i => IsAdmitted(writes.Items[i])).ToArray();
+        var taken = writes with { Items = [.. places.Select(i => writes.Items[i])] };
+        var outcomesOf = OutcomesOf(taken);
+        var refused = AllRefused(writes.Count);
+        Note(taken);
+        if (places.Length == 0) Sender.Tell(refused);
+        else Write(StoreBatches.Merges(taken), applied => Spread(outcomesOf(applied)), _ => refused);
+
+        bool IsAdmitted(WriteItem item) =>
+            admission.WhyNotWrite(ContentOf(item), State.IsBypass(item, writes, Sender)) is null;
+
+        // Moves each outcome to its item's place in the whole batch.
+        WriteAnswers Spread(WriteAnswers stored)
+        {
+            var outcomes = refused.Outcomes.ToArray();
+            for (var i = 0; i < places.Length; i++) outcomes[places[i]] = stored.Outcomes[i];
+            var kept = stored.Kept.Select(write => write with { Item = places[write.Item] });
+            return stored with { Outcomes = [.. outcomes], Kept = [.. kept] };
+        }
+    }
+
+    private static WriteContent ContentOf(WriteItem item)
+    {
+        if (item.Set.IsDeleted) return WriteContent.Tombstones;
+        return item.Cause is WriteCause.Put or WriteCause.Link ? WriteContent.NewValue : WriteContent.CopiedValue;
+    }
 
     // A gap may close or open during the commit. Only a sender that stamps its requests can read the flag.
     private Func<ImmutableArray<Applied>, WriteAnswers> OutcomesOf(WriteBatch writes)
     {
         var before = _engine.Gaps;
-        return applied => StoreBatches.Outcomes(_engine, writes, applied) is var answers
-            && writes.Stamp is not null && (MayLackStamps(writes, before) || MayLackStamps(writes, _engine.Gaps))
-                ? answers with { IsIncomplete = true } : answers;
+        return applied =>
+        {
+            var answers = StoreBatches.Outcomes(_engine, writes, applied);
+            if (writes.Stamp is null) return answers;
+            var isIncomplete = MayLackStamps(writes, before) || MayLackStamps(writes, _engine.Gaps);
+            return isIncomplete ? answers with { IsIncomplete = true } : answers;
+        };
     }
 
     private static bool MayLackStamps(WriteBatch writes, StoreGaps gaps)
@@ -183,30 +218,6 @@ internal sealed class StorageReplica : UntypedActor
         foreach (ref readonly var item in gaps.IsEmpty ? [] : writes.Items.AsSpan())
             if (item.Conflicts == ConflictMode.LastWriteWins && !Completeness.Counts(gaps, item.Key.Token)) return true;
         return false;
-    }
-
-    // Item by item, so that refused values do not fail the other writes in their batch.
-    private void WriteSome(WriteBatch writes)
-    {
-        var room = _engine.Space.Room;
-        var places = Enumerable.Range(0, writes.Count).Where(i => IsTaken(writes.Items[i])).ToArray();
-        var taken = writes with { Items = [.. places.Select(i => writes.Items[i])] };
-        var outcomesOf = OutcomesOf(taken);
-        var refused = StoreBatches.All(writes.Count, WriteOutcome.Refused);
-        Note(taken);
-        if (places.Length == 0) Sender.Tell(refused);
-        else Write(StoreBatches.Merges(taken), applied => Spread(outcomesOf(applied)), _ => refused);
-
-        bool IsTaken(WriteItem item) =>
-            !State.IsBypass(item, writes, Sender) && (room < DiskRoom.Full || item.Set.IsDeleted
-                || (room == DiskRoom.Full && item.Cause is not (WriteCause.Put or WriteCause.Link)));
-
-        WriteAnswers Spread(WriteAnswers stored)
-        {
-            var outcomes = refused.Outcomes.ToArray();
-            for (var i = 0; i < places.Length; i++) outcomes[places[i]] = stored.Outcomes[i];
-            return stored with { Outcomes = [.. outcomes], Kept = [.. stored.Kept.Select(kept => kept with { Item = places[kept.Item] })] };
-        }
     }
 
     // Almost all are puts, which are counted together.
@@ -218,13 +229,72 @@ internal sealed class StorageReplica : UntypedActor
             if (item.Cause == WriteCause.Put) continue;
             puts--;
             NodeMetrics.Writes.Add(item.Cause);
-            if (item.Cause != WriteCause.Link) _repairs.Note(item.Key, item.Cause, Context.System.Scheduler.MonotonicClock);
+            if (item.Cause != WriteCause.Link) _repairs.Note(item.Key, item.Cause, Now);
         }
         NodeMetrics.Writes.Add(WriteCause.Put, puts);
     }
 
+    private void OnMints(MintBatch mints)
+    {
+        if (Admission.WhyNotMint(_engine.CommitDelay) is { } refusal)
+        {
+            Sender.Tell(new Status.Failure(new StoreException(InWords(refusal, "the node"))));
+            return;
+        }
+        Write(
+            State.GuardedMints(mints), applied => new Minted(applied, _engine.IsSynced), e => new Status.Failure(e),
+            BatchSpans.Begin(mints, _self),
+            mints.Notify is { } actor ? applied => actor.Tell(new DotsAssigned(mints, applied), ActorRefs.NoSender) : null);
+    }
+
+    private void OnReaps(ReapBatch reaps)
+    {
+        ImmutableArray<Mutation> drops = [.. reaps.Items.Select(item => new DropIf(new RecordKey(item.Key), item.Set))];
+        Write(drops, applied => StoreBatches.Outcomes(_engine, applied.Length), _ => AllRefused(drops.Length));
+    }
+
+    private void OnSteps(StepBatch steps)
+    {
+        var isCoordinatedHere = steps.Notify is not null;
+        var timeLeft = isCoordinatedHere ? steps.Deadline - Now : null;
+        if (Admission.WhyNotSteps(_engine.CommitDelay, timeLeft) is not null) Sender.Tell(Votes.Abstaining(steps));
+        else _acceptor.Begin(steps, Sender, _reads, NextReader);
+    }
+
     private void Write(
-        ImmutableArray<Mutation> mutations, Func<ImmutableArray<Applied>, object> reply, Func<Exception, object> refusal, BatchSpans? spans = null,
-        Action<ImmutableArray<Applied>>? named = null) =>
+        ImmutableArray<Mutation> mutations, Func<ImmutableArray<Applied>, object> reply, Func<Exception, object> refusal,
+        BatchSpans? spans = null, Action<ImmutableArray<Applied>>? named = null) =>
         StoreBatches.Run(_engine, mutations, reply, refusal, Self, Sender, spans, named);
+
+    private void OnDone(StoreDone done)
+    {
+        if (!done.Mutations.IsEmpty) _reports.Note(done);
+        done.ReplyTo.Tell(done.Reply);
+    }
+
+    // ---- the node's state
+
+    private void OnViewChanged(ClusterView view)
+    {
+        _fenced.Use(view.State);
+        _level = view.Level;
+        _acceptor.View = view;
+        _engine.UseFeatureLevel(_level);
+    }
+
+    // The mode has changed already, so the store has every write that this actor will ever take.
+    private void OnBeginHandoff(BeginHandoff begin) =>
+        _engine.WriteAsync([]).PipeTo(Sender, Self, _ => begin, e => new AdminRefused(e.GetBaseException().Message));
+
+    // ---- refusals
+
+    private static WriteAnswers AllRefused(int count) => StoreBatches.All(count, WriteOutcome.Refused);
+
+    // Only the responses to listings and mints carry a reason.
+    private static string InWords(StoreRefusal refusal, string node) => refusal switch
+    {
+        StoreRefusal.Stopping => $"{node} is stopping",
+        StoreRefusal.HungDisk => "a commit takes longer than dynamo.request.timeout",
+        _ => $"{node} refuses the request: {refusal}",
+    };
 }
