@@ -54,14 +54,16 @@ internal sealed class OwnLifecycle
         else if (gossip is GossipDelta delta) On(new LifeEvent.Delta(gossip.From.Node, IsLast: delta.Marks is null));
     }
 
-    public void DetectPause(ILoggingAdapter log)
+    public void DetectPause()
     {
         var pauseMs = AsleepMs - _asleepMs;
         _asleepMs += pauseMs;
         if (pauseMs < Lifecycle.MinPause.TotalMilliseconds) return;
         var reachable = Others.RemoveAll(member => _node.IsUnreachable(member.Id));
         On(new LifeEvent.Paused(Choose(reachable.IsEmpty ? Others : reachable), !reachable.IsEmpty));
-        if (!IsServing) log.Warning("this node was paused for {0} ms, or its clock jumped: rejecting requests until a member responds", pauseMs);
+        if (IsServing) return;
+        _context.GetLogger().Warning(
+            "this node was paused for {0} ms, or its clock jumped: rejecting requests until a member responds", pauseMs);
     }
 
     public void Refused(string reason) =>

@@ -31,6 +31,13 @@ internal sealed class PeerAdmission(
         return true;
     }
 
+    /// <summary>Notes that a peer refuses this node.</summary>
+    public void RefusedBy(GossipRefused refused, IActorRef sender)
+    {
+        refusals.RefusedBy(refused, node.Self.Id, node.NowMs);
+        mismatches.RefusedBy(refused, sender);
+    }
+
     private bool IsAdmitted(IGossip gossip, Origin from, NodeAddress? at, IActorRef sender)
     {
         var refusal = admission.WhyNot(from, isAnswer: gossip is GossipMarks or GossipDelta, node.State);

@@ -1,0 +1,104 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Event;
+using Dynamo.Actors.Access;
+using Dynamo.Actors.Settings;
+using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Backup;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
+using Dynamo.Core.Tombstones;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Gossip;
+
+/// <summary>
+/// Serves an administrator's commands. They read or change the cluster state, so they run in the gossiper's turns.
+/// </summary>
+internal sealed class AdminCommands(
+    IGossipNode node, OwnState own, OwnLifecycle life, Refusals refusals, DynamoSettings settings, IActorContext context)
+{
+    private readonly ReachChecks _reach = ReachChecks.Of(node, context.System, context.Self);
+    private readonly AccessControl _access = AccessControl.Of(context.System);
+    private readonly ILoggingAdapter _log = context.GetLogger();
+
+    private DateTimeOffset Now => context.System.Scheduler.Now;
+
+    private long WallMs => Now.ToUnixTimeMilliseconds();
+
+    /// <returns>False: the message is not part of a command.</returns>
+    public bool TryHandle(object message, IActorRef sender)
+    {
+        // The administrator asks again, or asks another node.
+        if (NeedsServingNode(message) && !life.IsServing) return true;
+        switch (message)
+        {
+            case IWireMessage change when OperatorChanges.Includes(change): OnChange(change, sender); break;
+            case LastBackup backup: OnLastBackup(backup, sender); break;
+            case AdoptFoundings adopt: OnAdoptFoundings(adopt, sender); break;
+            case RecoverRing recover: OnRecoverRing(recover, sender); break;
+            case EnforcementQuery query: OnEnforcementQuery(query, sender); break;
+            case RefusalQuery query: sender.Tell(new RefusalReport(refusals.Between(query.Node, query.At))); break;
+            case ReachRequest request: _reach.Begin(request, sender, node.NowMs); break;
+            case DialEnded ended: _reach.Dialled(ended); break;
+            default: return false;
+        }
+        return true;
+    }
+
+    /// <summary>The pong may answer the ping of a <see cref="ReachRequest"/>.</summary>
+    public void OnPong(Pong pong) => _reach.Answered(pong.From.Node, pong.Number);
+
+    public void Tick() => _reach.Tick(node.NowMs);
+
+    private static bool NeedsServingNode(object message) =>
+        message is LastBackup or AdoptFoundings or RecoverRing
+        || (message is IWireMessage change && OperatorChanges.Includes(change));
+
+    private void OnChange(IWireMessage change, IActorRef sender)
+    {
+        var (state, response) = OperatorChanges.Apply(own.View, own.Self, settings, change, Now);
+        own.Change(state);
+        ChangeLog.Add(context.System, _log, sender, change, response);
+        sender.Tell(response);
+    }
+
+    private void OnLastBackup(LastBackup backup, IActorRef sender)
+    {
+        var nowMs = WallMs;
+        if (backup.AgeMs is { } ageMs)
+        {
+            own.Change(BackupAge.Note(own.State, ageMs, nowMs));
+            ChangeLog.Add(context.System, _log, sender, backup, backup);
+        }
+        sender.Tell(new LastBackup(BackupAge.Of(own.State, nowMs)));
+    }
+
+    private void OnAdoptFoundings(AdoptFoundings request, IActorRef sender)
+    {
+        var isSupported = own.View.Level >= FeatureLevel.V090;
+        ImmutableArray<long> adopted = isSupported ? [.. request.Ids.Take(AdoptFoundings.MaxIds)] : [];
+        own.Change(Lineage.Adopt(own.State, adopted));
+        sender.Tell(new AdoptFoundings(adopted));
+    }
+
+    private void OnRecoverRing(RecoverRing request, IActorRef sender)
+    {
+        var state = own.State.With(new RollCalls(own.State).BeginRestore(request.MinEpoch, WallMs));
+        own.Change(RingRecovery.Enrol(state, state.RingMembers, Math.Max(WallMs, request.MinEpoch)));
+        sender.Tell(new Acknowledged());
+    }
+
+    private void OnEnforcementQuery(EnforcementQuery query, IActorRef sender)
+    {
+        var warnings = AccessWarnings.ForCommands(context.System, own.State, settings.Cluster.Name);
+        var response = new Enforcement(_access.Policy.Hash, [.. warnings]);
+        if (!query.Saves)
+        {
+            sender.Tell(response);
+            return;
+        }
+        var unsaved = response with { Hash = 0 };
+        own.Saver.SaveEntriesAsync(own.View).PipeTo(sender, context.Self, () => response, _ => unsaved);
+    }
+}
