@@ -69,7 +69,7 @@ internal abstract class QuorumRequest(RequestContext context, ClientCall call) :
 
     protected abstract void Decided(Outcome outcome);
 
-    /// <param name="success">Null: the outcome is a failure.</param>
+    /// <param name="reply">Null: the outcome is a failure.</param>
     protected void Reply(Outcome outcome, ClientReply? reply = null)
     {
         Context.Node.Meter.Answered(Call.Request, outcome, Context.Now - Call.ArrivedAt);

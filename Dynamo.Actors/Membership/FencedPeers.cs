@@ -4,7 +4,7 @@ using Dynamo.Core.Membership;
 
 namespace Dynamo.Actors.Membership;
 
-/// <summary>The addresses of the current <see cref="Mismatches"/>.</summary>
+/// <summary>The addresses of the current <see cref="Core.Gossip.Mismatches"/>.</summary>
 internal sealed record MismatchedPeers(ImmutableHashSet<NodeAddress> Addresses);
 
 /// <summary>

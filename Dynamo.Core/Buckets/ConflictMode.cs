@@ -1,5 +1,6 @@
 namespace Dynamo.Core.Buckets;
 
+/// <summary>What a bucket keeps of concurrent writes to one key.</summary>
 public enum ConflictMode : byte
 {
     /// <summary>Concurrent values are all kept and all returned (the default).</summary>

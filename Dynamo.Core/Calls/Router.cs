@@ -155,7 +155,8 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
 
     /// <summary>
     /// The replica for a request that any replica can coordinate (docs/decisions/flow-control.md). A message costs more than a request in it, so this is one that other requests are about to
-    /// go to. Otherwise a busy client begins a new message, if possible to a replica that is free. Null: the request goes to <see cref="Next"/>.
+    /// go to. Otherwise a busy client begins a new message, if possible to a replica that is free.
+    /// Null: the request goes to <see cref="Next(StorageKey, ImmutableArray{NodeId})"/>.
     /// </summary>
     /// <param name="n">The key's N.</param>
     /// <param name="backlogOf">What the client has for a node.</param>

@@ -18,7 +18,7 @@ internal enum ReplicaStep
 /// The read behind one event. It merges the source's record with a majority of complete primaries, and writes the result
 /// back until a majority holds it. Every later read meets that majority, so events never go back.
 /// </summary>
-/// <param name="groups">See <see cref="Buckets.State.BucketState.Quorums"/>.</param>
+/// <param name="groups">See <see cref="Replicas.ReadQuorums.Of"/>.</param>
 /// <param name="own">The record of the member whose index listed the key.</param>
 internal sealed class MajorityRead(StorageKey key, QuorumGroup[] groups, ConflictMode mode, Record own)
 {

@@ -62,7 +62,7 @@ public sealed record IndexDeclaration(string Path)
     public override string ToString() =>
         Path + (IgnoresCase ? ", ignoring case" : "") + (SortPath is null ? "" : $", sorted by {SortPath} as {SortWord}");
 
-    /// <summary>An unknown word gives a type that <see cref="Validate"/> refuses.</summary>
+    /// <summary>An unknown word gives a type that <see cref="Validate()"/> refuses.</summary>
     internal static IndexSortType SortTypeOf(string? word) => (IndexSortType)Array.IndexOf(SortWords, word ?? SortWords[0]);
 
     /// <returns>Null: the index is dropped, or only a later release can read its declaration.</returns>

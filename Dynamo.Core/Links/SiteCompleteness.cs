@@ -4,8 +4,8 @@ using Dynamo.Core.Membership;
 namespace Dynamo.Core.Links;
 
 /// <summary>
-/// Says whether a data centre has the keys of its buckets, as <see cref="Completeness"/> does for a node's copies. Reads,
-/// readiness, status, metrics, backups and restores ask here, and do not interpret seeding themselves.
+/// Says whether a data centre has the keys of its buckets, as <see cref="Replicas.Completeness"/> does for a node's
+/// copies. Reads, readiness, status, metrics, backups and restores ask here, and do not interpret seeding themselves.
 /// </summary>
 internal readonly record struct SiteCompleteness(string Name, LinkState Links, SiteState Site)
 {

@@ -31,7 +31,7 @@ internal sealed record SiteFacts(ImmutableArray<AgreedSetting> Settings)
     /// <summary>The site is at feature level 0.7.0 or later.</summary>
     public bool TakesItems { get; init; }
 
-    /// <inheritdoc cref="FeedRules.SharedWith"/>
+    /// <inheritdoc cref="Core.Feeds.FeedRules.SharedWith"/>
     public ImmutableArray<(string Bucket, FeedSetting Feed)> Feeds { get; init; } = [];
 
     /// <summary>Whether the site can complete another's bucket.</summary>

@@ -9,7 +9,7 @@ internal enum MarkKind : byte
 {
     /// <summary>
     /// A bucket whose keys are in other sites, which the mark names. The version is that of the bucket's scope. The mark
-    /// of <see cref="SiteCompleteness.AllBuckets"/> has the site's id, and names the buckets that are complete.
+    /// of <see cref="Links.SiteCompleteness.AllBuckets"/> has the site's id, and names the buckets that are complete.
     /// </summary>
     Fill,
 

@@ -22,7 +22,7 @@ public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashS
     /// </summary>
     public bool IsReversed { get; init; }
 
-    /// <summary>The node may have been removed, and asks (<see cref="Lifecycle"/>): until it knows, it takes no requests.</summary>
+    /// <summary>The node may have been removed, and asks (<see cref="Gossip.Lifecycle"/>): until it knows, it takes no requests.</summary>
     public bool IsInDoubt { get; init; }
 
     /// <summary>The state as peers get it. Bucket moves stay local until every member can read them.</summary>

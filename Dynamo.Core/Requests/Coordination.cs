@@ -16,7 +16,7 @@ public abstract class Coordination
     private readonly TimeSpan _deadline;
     private RequestQuorum _quorum;
 
-    /// <exception cref="BadQuorumException">The cluster has too few nodes.</exception>
+    /// <exception cref="Buckets.BadQuorumException">The cluster has too few nodes.</exception>
     private protected Coordination(StorageKey key, int n, Needed needed, TimeSpan deadline, ClusterView view)
     {
         _deadline = deadline;

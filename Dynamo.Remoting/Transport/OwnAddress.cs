@@ -47,7 +47,7 @@ public static class OwnAddress
     }
 
     /// <summary>Asks over a new connection, and closes it.</summary>
-    /// <inheritdoc cref="AskAsync(string, int, CancellationToken)"/>
+    /// <inheritdoc cref="AskAsync(string, int, Config?, CancellationToken)"/>
     internal static async Task<(string Host, int Port)?> AskAsync(Wire wire, bool bigEndian, CancellationToken cancellation) =>
         (await TalkAsync(wire, bigEndian, cancellation)).Own;
 
