@@ -12,6 +12,7 @@ using Dynamo.Remoting;
 namespace Dynamo.Actors.Node;
 
 /// <summary>Starts a node in an actor system whose remoting is up.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DynamoNode
 {
     /// <param name="system">

@@ -1,5 +1,6 @@
 namespace Dynamo.Actors.Settings;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Spelling
 {
     // Levenshtein distance; the words are short and few.

@@ -2,6 +2,7 @@ using System.Reflection;
 
 namespace Dynamo.Actors.Telemetry;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ProductVersion
 {
     /// <summary>The version that a node reports.</summary>

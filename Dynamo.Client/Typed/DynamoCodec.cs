@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
@@ -86,6 +87,7 @@ public static class DynamoCodec
     /// </remarks>
     /// <param name="type">Made by the source generator, so that nothing is found by reflection: <c>MyJsonContext.Default.Cart</c>.</param>
     /// <typeparam name="T">The type of the values.</typeparam>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IDynamoCodec<T> Json<T>(JsonTypeInfo<T> type) => LegacyJsonCodec<T>.Of(type);
 
     /// <summary>JSON by System.Text.Json, with exactly these options and no content type.</summary>
@@ -93,6 +95,7 @@ public static class DynamoCodec
     /// <typeparam name="T">The type of the values.</typeparam>
     [RequiresUnreferencedCode(UsesReflection)]
     [RequiresDynamicCode(UsesReflection)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IDynamoCodec<T> Json<T>(JsonSerializerOptions options) =>
         Json((JsonTypeInfo<T>)ReadOnly(options).GetTypeInfo(typeof(T)));
 
@@ -108,10 +111,12 @@ public static class DynamoCodec
     /// <typeparam name="T">The type of the values.</typeparam>
     [RequiresUnreferencedCode(UsesReflection)]
     [RequiresDynamicCode(UsesReflection)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IDynamoCodec<T> WebJson<T>() => LegacyJsonCodec<T>.Web(JsonSerializerOptions.Default);
 
     /// <inheritdoc cref="WebJson{T}()"/>
     /// <param name="type">From the source generator: <c>MyJsonContext.Default.Cart</c>. Its converters and naming policy apply.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IDynamoCodec<T> WebJson<T>(JsonTypeInfo<T> type) => LegacyJsonCodec<T>.Web(type.Options);
 
     /// <inheritdoc cref="WebJson{T}()"/>
@@ -120,6 +125,7 @@ public static class DynamoCodec
     /// </param>
     [RequiresUnreferencedCode(UsesReflection)]
     [RequiresDynamicCode(UsesReflection)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IDynamoCodec<T> WebJson<T>(JsonSerializerOptions options) => LegacyJsonCodec<T>.Web(ReadOnly(options));
 
     /// <summary>Whether the codec is one of this package that returns a new array for each value.</summary>

@@ -4,6 +4,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.AntiEntropy;
 
 /// <summary>Which way an exchange copies the sets that differ.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ExchangeDirection
 {
     Both,
@@ -16,6 +17,7 @@ public enum ExchangeDirection
 }
 
 /// <summary>Counts of what one walk compared and what differed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public record struct WalkFigures(int Partitions, int HashesCompared, int KeysCompared, int KeysDiffering);
 
 /// <summary>
@@ -26,6 +28,7 @@ public record struct WalkFigures(int Partitions, int HashesCompared, int KeysCom
 /// While clients write, the trees of two owners always differ, since some writes are on their way. To walk all of them each time would cost a tenth of the nodes' work. So
 /// the walk ends after some partitions in a row in which no key differed, and the next one begins further on (<see cref="ExchangeTurns"/>).
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TreeWalk(Forest forest)
 {
     public const int NodesPerQuestion = 256;

@@ -3,6 +3,7 @@ using Dynamo.Core.Errors;
 namespace Dynamo.Core.Buckets;
 
 /// <summary>A request or bucket asks for an impossible quorum.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BadQuorumException(string message) : Exception(message)
 {
     internal Violation Violation { get; init; } = new(message);

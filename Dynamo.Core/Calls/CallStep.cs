@@ -3,6 +3,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Calls;
 
 /// <summary>A client's next step for one request.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record CallStep
 {
     private CallStep()
@@ -25,6 +26,7 @@ public abstract record CallStep
     public sealed record GiveUp(CallFailure Why, string? Refusal = null) : CallStep;
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CallFailure
 {
     /// <summary>No node has described the cluster yet.</summary>
@@ -44,6 +46,7 @@ public enum CallFailure
 }
 
 /// <summary>The reason why a node refused a request without doing any of it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RefusalKind
 {
     Overloaded,

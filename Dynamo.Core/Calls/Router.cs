@@ -10,6 +10,7 @@ namespace Dynamo.Core.Calls;
 /// </summary>
 /// <param name="probeTimeout">Time limit for the answer to a probe.</param>
 /// <param name="backOff">From a node's first failure to its next probe; see <see cref="Calls.Reach"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
 {
     // A node's rank for a request: lower is better.

@@ -4,6 +4,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Membership;
 
 /// <summary>The reason why a node does not gossip with another.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Refusal : byte
 {
     OtherCluster = 0,
@@ -29,6 +30,7 @@ public enum Refusal : byte
 
 /// <summary>Decides which peers a node gossips with.</summary>
 /// <param name="settings">This node's, to be compared with each peer's.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Admission(string cluster, ClusterSeal seal, ImmutableArray<AgreedSetting> settings)
 {
     // A stranger that keeps changing its name must not fill the memory.

@@ -1,6 +1,7 @@
 namespace Dynamo.Core.Membership;
 
 /// <summary>How well founded a node's claim to its name is.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum NameClaim : byte
 {
     /// <summary>It has just begun.</summary>
@@ -14,6 +15,7 @@ public enum NameClaim : byte
 }
 
 /// <summary>The live node that has a name which another one wants too.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NameHolder(NodeAddress Address, long Incarnation, NameClaim Claim)
 {
     /// <summary>

@@ -14,9 +14,11 @@ public enum FeatureLevel
     V0130 = 10,
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FeatureLevels
 {
     /// <summary>The name that operators see.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static string Release(this FeatureLevel level) => level switch
     {
         FeatureLevel.V050 => "0.5.0",

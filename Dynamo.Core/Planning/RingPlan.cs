@@ -6,6 +6,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Membership;
 
 /// <summary>A change of the ring that cannot be staged or committed; the message says why and what to do.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PlanException(string message) : Exception(message);
 
 /// <summary>

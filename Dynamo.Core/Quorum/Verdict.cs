@@ -1,5 +1,6 @@
 namespace Dynamo.Core.Quorum;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Verdict
 {
     Pending,

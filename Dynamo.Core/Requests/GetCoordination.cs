@@ -14,6 +14,7 @@ namespace Dynamo.Core.Requests;
 /// any other digest, the replica's set is fetched too. When all have answered, primaries that held less are repaired.
 /// </summary>
 /// <remarks>A spare is a participant that is asked only if another one is late, fails, abstains or disagrees.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GetCoordination : Coordination
 {
     // By place, shared by all gets.

@@ -21,6 +21,7 @@ public readonly record struct PlaceMove(int Partition, NodeId To);
 /// the quotas it takes one that spans the most zones and, among these, moves the fewest places. It is a pure function of its
 /// arguments, so two nodes that plan the same change plan the same table.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Claim
 {
     public const int MinWeight = 1;

@@ -8,9 +8,11 @@ namespace Dynamo.Core.Storage;
 /// <param name="Since">The first commit of the index. A record of an earlier commit has no row yet.</param>
 /// <param name="IsBuilt">Every record of the bucket has a row.</param>
 /// <param name="Tombstones">The rows whose records hold only tombstones.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FeedIndex(ulong Id, long Since, bool IsBuilt, long Tombstones);
 
 /// <summary>A place in a feed index: after all rows of earlier commits, and after this commit's rows up to a token.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FeedPosition(ulong Index, long Commit, ulong Token = ulong.MaxValue)
 {
     /// <summary>The last commit whose rows are all before this position.</summary>
@@ -18,6 +20,7 @@ public readonly record struct FeedPosition(ulong Index, long Commit, ulong Token
 }
 
 /// <param name="State">Equal for records that read the same, on any replica.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FeedRow(StorageKey Key, ulong State)
 {
     /// <summary>A burial keeps the digest, but changes the earliest expiry.</summary>
@@ -26,9 +29,11 @@ public readonly record struct FeedRow(StorageKey Key, ulong State)
 }
 
 /// <param name="IsEnd">No row followed <paramref name="To"/> when the page was read.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FeedRows(ImmutableArray<FeedRow> Rows, FeedPosition To, bool IsEnd);
 
 /// <summary>The indexes behind the change feeds (docs/decisions/feed.md). Any thread may call.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IFeedIndexes
 {
     /// <summary>By bucket, as of the last commit. Cheap.</summary>

@@ -1,6 +1,7 @@
 namespace Dynamo.Core.Versioning;
 
 /// <summary>What must be true of a key for a put to be carried out. The numbers are part of the wire form.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum PutCondition : byte
 {
     None = 0,
@@ -12,6 +13,7 @@ public enum PutCondition : byte
     IfContext = 2,
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PutConditions
 {
     /// <summary>Widens the context of a put whose condition holds, so that the put leaves no false sibling.</summary>

@@ -11,6 +11,7 @@ namespace Dynamo.Protocol;
 /// </summary>
 /// <param name="Id">Chosen by the asker.</param>
 /// <param name="Partitions">The snapshot is read in this many equal parts of the key space.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TakeSnapshot(ulong Id, int Partitions) : IWireMessage
 {
     /// <summary>
@@ -26,11 +27,13 @@ public sealed record TakeSnapshot(ulong Id, int Partitions) : IWireMessage
 internal sealed record TakeLinearizableSnapshot(TakeSnapshot Take) : IWireMessage;
 
 /// <summary>Asks how far a snapshot is; answered as <see cref="TakeSnapshot"/> is.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotQuery(ulong Id) : IWireMessage;
 
 /// <param name="Progress">Up to 1: then it can be read.</param>
 /// <param name="Parts">All partitions that hold something, in order; empty before the end.</param>
 /// <param name="Unreadable">Damaged records and hints, which cannot be read.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotState(StoreId Store, double Progress, ImmutableArray<PartDigest> Parts, int Unreadable)
     : IWireMessage
 {
@@ -39,27 +42,35 @@ public sealed record SnapshotState(StoreId Store, double Progress, ImmutableArra
 }
 
 /// <summary>Since 0.6.0, for a finished snapshot; answered by <see cref="SnapshotCoverage"/>, or <see cref="AdminRefused"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CoverageQuery(ulong Id) : IWireMessage;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotCoverage(ReplicaCoverage Coverage) : IWireMessage;
 
 /// <summary>Since 0.6.0: clears a node's record of lost partitions; answered by <see cref="LossesAccepted"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AcceptLosses : IWireMessage
 {
     public static readonly AcceptLosses Instance = new();
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LossesAccepted(int Partitions) : IWireMessage;
 
 /// <summary>Reads a partition of a snapshot; answered by <see cref="RecordsPage"/>, or <see cref="AdminRefused"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotRecordsRequest(ulong Id, int Partition, BackupPlace At) : IWireMessage;
 
 /// <summary>Reads the hints that a node keeps for another one at this moment; answered by <see cref="RecordsPage"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HintRecordsRequest(NodeId Owner, BackupPlace At) : IWireMessage;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordsPage(BackupPage Page) : IWireMessage;
 
 /// <summary>The snapshot is no longer needed. There is no answer.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DropSnapshot(ulong Id) : IWireMessage;
 
 /// <summary>

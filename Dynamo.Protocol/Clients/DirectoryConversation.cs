@@ -9,6 +9,7 @@ namespace Dynamo.Protocol;
 
 /// <summary>Asks a node for the directory by which a client finds replicas.</summary>
 /// <param name="KnownHash">The asker's state hash; while it is current, the answer is <see cref="DirectoryUnchanged"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DirectoryRequest(ulong KnownHash) : IWireMessage
 {
     /// <summary>Asks for all parts of the state. A node before 0.9.0 takes this for an outdated hash, and sends its usual parts.</summary>
@@ -31,6 +32,7 @@ public sealed record ClusterDirectory(
 }
 
 /// <param name="Unreachable">The nodes that requests should avoid: those that the node believes down, and itself while it is being drained.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DirectoryUnchanged(ImmutableArray<NodeId> Unreachable) : IWireMessage;
 
 /// <param name="MaxKeyBytes">From 1.</param>
