@@ -95,7 +95,7 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
                 if (conflicts > MaxConflicts)
                     await Conflicts.BackOffAsync(ClientClock.Of(client), conflicts, token).ConfigureAwait(false);
             }
-            else if (!Retry.IsTransient(put.Error) || ++failures == MaxFailures) throw put.Error;
+            else if (!put.Error.IsTransient || ++failures == MaxFailures) throw put.Error;
             else await new Retry(ClientClock.Of(client), token).BackOffAsync(failures).ConfigureAwait(false);
         }
     }

@@ -117,7 +117,7 @@ internal sealed class BulkWriter<T>(
             {
                 await attempt(write.Item, write.Doubt).ConfigureAwait(false);
             }
-            catch (DynamoException e) when (e.MayHaveTakenEffect && Retry.IsTransient(e))
+            catch (DynamoException e) when (e.MayHaveTakenEffect && e.IsTransient)
             {
                 write.Doubt.Raise();
                 throw;
@@ -134,7 +134,7 @@ internal sealed class BulkWriter<T>(
         public DynamoException? Error { get; set; }
 
         /// <summary>The failure, if it has outlasted all retries.</summary>
-        public DynamoException? Outage => Error is { } error && Retry.IsTransient(error) ? error : null;
+        public DynamoException? Outage => Error is { IsTransient: true } ? Error : null;
 
         public Doubt Doubt { get; } = new();
     }

@@ -90,7 +90,7 @@ public sealed partial class DynamoClient
         CertificateExpiry.Explain(_system, DynamoUnavailableException.NoAnswer(contacts, timeout));
 
     private static bool MayRepeatElsewhere(DynamoException? error) =>
-        error is { MayHaveTakenEffect: false } && Retry.IsTransient(error);
+        error is { IsTransient: true, MayHaveTakenEffect: false };
 
     /// <returns>Null if the deadline passes or the client stops first.</returns>
     private async Task<CompletionQueue?> AwaitSiteAsync(TimeSpan deadline, CancellationToken cancellation)

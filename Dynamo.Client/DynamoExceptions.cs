@@ -22,6 +22,17 @@ public abstract class DynamoException : Exception
     /// <summary>True: the request was a write, and may have taken effect all the same, or still take effect. False: nothing was written.</summary>
     public bool MayHaveTakenEffect { get; init; }
 
+    /// <summary>
+    /// The same request may succeed later. That does not make a retry safe: see <see cref="MayHaveTakenEffect"/>.
+    /// </summary>
+    /// <example><code>
+    /// catch (DynamoException e) when (e.IsTransient &amp;&amp; !e.MayHaveTakenEffect)
+    /// {
+    ///     // Nothing was written. Wait, and send the request again.
+    /// }
+    /// </code></example>
+    public bool IsTransient => this is DynamoUnavailableException or DynamoQuorumException or DynamoOverloadedException;
+
     /// <summary>One of <see cref="FailureCodes"/>. Unlike the message, it is stable across releases.</summary>
     public string Code => this switch
     {

@@ -20,10 +20,6 @@ internal sealed class Retry(ClientClock clock, CancellationToken cancellation)
     /// <summary>Receives each failure that is retried.</summary>
     public Action<DynamoException>? OnRetry { get; init; }
 
-    /// <summary>The same request may succeed later.</summary>
-    public static bool IsTransient(DynamoException error) =>
-        error is DynamoUnavailableException or DynamoQuorumException or DynamoOverloadedException;
-
     /// <param name="attempt">Makes one attempt.</param>
     /// <param name="isFinal">Picks the transient failures that must not be retried.</param>
     public async Task<T> RunAsync<T>(Func<Task<T>> attempt, Func<DynamoException, bool>? isFinal = null)
@@ -62,7 +58,7 @@ internal sealed class Retry(ClientClock clock, CancellationToken cancellation)
 
     private bool MayRetry(DynamoException error, long failures, TimeSpan elapsed)
     {
-        var isRetryable = IsTransient(error) || (RetriesConflicts && error is DynamoConditionException);
+        var isRetryable = error.IsTransient || (RetriesConflicts && error is DynamoConditionException);
         var hasTime = Limit == Timeout.InfiniteTimeSpan || elapsed + LongestPause(failures) < Limit;
         return isRetryable && hasTime && failures < MaxAttempts;
     }

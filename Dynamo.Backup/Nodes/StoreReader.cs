@@ -96,7 +96,7 @@ internal sealed class StoreReader(NodeQuestions nodes, Member node, ulong backup
         {
             return await new Retry(nodes.Clock, cancellation) { MaxAttempts = Attempts }.RunAsync(ask);
         }
-        catch (DynamoException e) when (Retry.IsTransient(e))
+        catch (DynamoException e) when (e.IsTransient)
         {
             throw new NodeLostException(node.Id, e.Message);
         }

@@ -55,7 +55,7 @@ internal sealed class KeyReplacer(DynamoClient dynamo, RequestSettings settings)
         {
             throw new BadRecordException($"a retry could count twice, so import this line again later: {e.Message}");
         }
-        catch (DynamoException e) when (mustDelete && !Retry.IsTransient(e))
+        catch (DynamoException e) when (mustDelete && !e.IsTransient)
         {
             await RestoreAsync(key, got);
             throw;

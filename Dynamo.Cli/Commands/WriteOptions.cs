@@ -59,7 +59,7 @@ internal sealed class WriteOptions(bool isDelete = false)
             var got = await dynamo.TryGetContextAsync(key, settings, cancellation);
             return got.IsDone ? got.Value.Context : throw got.Error;
         }
-        catch (DynamoException e) when (e is DynamoQuorumException or DynamoUnavailableException or DynamoOverloadedException)
+        catch (DynamoException e) when (e.IsTransient)
         {
             throw new FailedException(
                 $"the key's context could not be read: {e.Message}. Nothing was written; "

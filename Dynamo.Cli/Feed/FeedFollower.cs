@@ -61,7 +61,7 @@ internal sealed class FeedFollower(
             }
             return true;
         }
-        catch (DynamoException e) when (Retry.IsTransient(e) && !_isInOutage)
+        catch (DynamoException e) when (e.IsTransient && !_isInOutage)
         {
             _isInOutage = true;
             warn($"{e.Message}; retrying");

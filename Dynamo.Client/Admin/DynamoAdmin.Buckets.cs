@@ -30,6 +30,24 @@ public sealed class ChangedBucket
     internal ClusterState State => Directory.State;
 }
 
+/// <summary>The result of a drop of a bucket.</summary>
+public sealed class DroppedBucket
+{
+    internal DroppedBucket(long deleted, IReadOnlyList<NodeId> unreached)
+    {
+        Deleted = deleted;
+        Unreached = unreached;
+    }
+
+    /// <summary>The number of deleted keys.</summary>
+    public long Deleted { get; }
+
+    /// <summary>
+    /// The members that did not respond. Their hints may bring keys back, so drop the bucket again once they are up.
+    /// </summary>
+    public IReadOnlyList<NodeId> Unreached { get; }
+}
+
 public sealed partial class DynamoAdmin
 {
     /// <summary>Sets a bucket's options, and waits until every reachable node uses them.</summary>
@@ -98,6 +116,28 @@ public sealed partial class DynamoAdmin
         return cluster.State.IsLinearizable(bucket);
     }
 
+    /// <summary>Deletes all keys of a bucket, also in linked data centres. Its options stay.</summary>
+    /// <remarks>
+    /// Keys are deleted one by one, so stop the bucket's writers first. After a failure or a cancellation, the same call
+    /// deletes the rest.
+    /// </remarks>
+    /// <param name="contact">A node of the cluster.</param>
+    /// <param name="bucket">The bucket's name.</param>
+    /// <param name="timeout">How long to wait for each request. The whole drop has no limit.</param>
+    /// <param name="cancellation">Stops the drop. The keys that it has deleted stay deleted.</param>
+    /// <exception cref="DynamoBadRequestException">The name is invalid, or the bucket is protected.</exception>
+    /// <exception cref="DynamoException">The contact did not respond, or some keys could not be deleted.</exception>
+    public async Task<DroppedBucket> DropBucketAsync(
+        NodeAddress contact, string bucket, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(bucket);
+        if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new DynamoBadRequestException(reason);
+        var requestTimeout = timeout < DynamoClient.LongestTimeout ? timeout : DynamoClient.LongestTimeout;
+        var client = DynamoClient.In(_system, new DynamoClientOptions { Contacts = [contact], Timeout = requestTimeout });
+        await using var disposal = client.ConfigureAwait(false);
+        return await DropBucketAsync(contact, client, bucket, timeout, cancellation: cancellation).ConfigureAwait(false);
+    }
+
     /// <summary>Applies all parts of a patch or none, and waits until every reachable node uses them.</summary>
     internal Task<ChangedBucket> PatchBucketAsync(
         NodeAddress contact, BucketPatch patch, TimeSpan timeout, Func<BucketOptions, BucketOptions>? change = null,
@@ -108,8 +148,7 @@ public sealed partial class DynamoAdmin
             : new BucketPatcher(_nodes, contact, timeout, cancellation).RunAsync(patch, change);
 
     /// <summary>Deletes all keys of a bucket, also those that only hints hold.</summary>
-    /// <returns>The members that did not respond: hints that they hold may still arrive.</returns>
-    internal async Task<IReadOnlyList<NodeId>> DropBucketAsync(
+    internal async Task<DroppedBucket> DropBucketAsync(
         NodeAddress contact, IDynamoClient client, string bucket, TimeSpan timeout, Action? onDeleted = null,
         CancellationToken cancellation = default)
     {
@@ -120,6 +159,7 @@ public sealed partial class DynamoAdmin
         var audit = new AuditedCommand(_nodes, contact, $"drop-bucket {bucket}", timeout, cancellation);
         await audit.StartAsync(cluster.State, bucket).ConfigureAwait(false);
         var dropping = SuspendingIndexesAsync(contact, cluster, client, bucket, drop.RunAsync, timeout, cancellation);
-        return await audit.FinishAsync(dropping, _ => Plural.Keys(deleted)).ConfigureAwait(false);
+        var unreached = await audit.FinishAsync(dropping, _ => Plural.Keys(deleted)).ConfigureAwait(false);
+        return new DroppedBucket(deleted, unreached);
     }
 }

@@ -61,7 +61,7 @@ public sealed class BucketOperator(
     }
 
     private Task DropAsync(Operation drop) => RunAsync(drop, async contact =>
-        (await admin.DropBucketAsync(contact, client, drop.Key.Bucket, Timeout)).Select(node => node.Name));
+        (await admin.DropBucketAsync(contact, client, drop.Key.Bucket, Timeout)).Unreached.Select(node => node.Name));
 
     private async Task SetProtectedAsync(bool isProtected)
     {

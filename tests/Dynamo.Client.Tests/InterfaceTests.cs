@@ -32,6 +32,22 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task The_client_pages_through_a_lookup_without_a_cast_to_its_interface()
+    {
+        await node.Cluster.DeclareIndexAsync("paged", "city", new("city"));
+        var users = node.Client.Bucket("paged", DynamoCodec.Document<User>());
+        await users.OverwriteAsync("ann", new("Oslo", 1));
+        await users.OverwriteAsync("bob", new("Oslo", 1));
+        var query = Oslo with { Limit = 1 };
+
+        var first = await node.Client.FindPageAsync("paged", "city", query);
+        var second = await node.Client.FindPageAsync("paged", "city", query, first.Next!);
+
+        DynamoKey[] expected = [new("ann", "paged"), new("bob", "paged")];
+        Assert.Equal(expected.ToHashSet(), [Assert.Single(first.Items).Key, Assert.Single(second.Items).Key]);
+    }
+
+    [Fact]
     public async Task A_mock_answers_a_lookup_with_a_page()
     {
         var mock = DispatchProxy.Create<IDynamoClient, OnePage>();

@@ -34,7 +34,7 @@ public sealed class AdminParityTests(HttpNode node) : IClassFixture<HttpNode>
         ("index", "DeclareIndexAsync", "PUT /admin/buckets/{bucket}/indexes/{index}"),
         ("drop-index", "DropIndexAsync", "DELETE /admin/buckets/{bucket}/indexes/{index}"),
         ("buckets", "BucketSizesAsync", "GET /admin/buckets"),
-        ("drop-bucket", "none: not public; a listing and WriteAllAsync delete keys, but not hints", RunsLong),
+        ("drop-bucket", "DropBucketAsync", RunsLong),
         ("compact", "CompactAsync", RunsLong),
         ("rate", "MoveRateAsync", NoRouteYet),
         ("accept-losses", "AcceptLossesAsync", NoRouteYet),

@@ -61,8 +61,8 @@ internal static class DropBucketCommand
         var ((contact, _), dynamo, deleted) = (await call.FindFormedAsync(), await call.ConnectAsync(), 0L);
         try
         {
-            var unreached = await call.Admin.DropBucketAsync(contact, dynamo, bucket, call.Timeout, Count, call.Cancellation);
-            return (deleted, unreached);
+            var drop = await call.Admin.DropBucketAsync(contact, dynamo, bucket, call.Timeout, Count, call.Cancellation);
+            return (drop.Deleted, drop.Unreached);
         }
         catch (DynamoException e) when (e is not DynamoBadRequestException || deleted > 0)
         {

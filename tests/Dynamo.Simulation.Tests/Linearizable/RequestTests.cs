@@ -279,8 +279,8 @@ public sealed class RequestTests
         stage.Pass(2);
         Assert.Equal(["ann"], stage.List());
 
-        Assert.Empty(
-            stage.Await(stage.Admin.DropBucketAsync(stage.Contact, stage.Client, Bucket, LinearizableStage.Timeout)));
+        var drop = stage.Admin.DropBucketAsync(stage.Contact, stage.Client, Bucket, LinearizableStage.Timeout);
+        Assert.Empty(stage.Await(drop).Unreached);
 
         Assert.Equal("", stage.TextOf("ann") + stage.TextOf("bob"));
     }, options: new(Nodes: 3, Partitions: 4, Overrides: "dynamo.clock.max-skew = 10s\n"));
