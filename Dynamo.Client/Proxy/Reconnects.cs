@@ -99,7 +99,7 @@ internal sealed partial class Reconnects(ActorSystem system, CertificatesInUse c
         return _released.IsSupersetOf(_proxies);
     }
 
-    [LoggerMessage(5, LogLevel.Information, "Reconnected to {Address} with the new certificate")]
+    [LoggerMessage(7, LogLevel.Information, "Reconnected to {Address} with the new certificate")]
     private static partial void Moved(ILogger logger, NodeAddress address);
 
     [LoggerMessage(6, LogLevel.Warning,
