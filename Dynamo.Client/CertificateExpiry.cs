@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Dynamo.Core.Membership;
 using Dynamo.Remoting;
 
 namespace Dynamo.Client;
@@ -6,6 +7,11 @@ namespace Dynamo.Client;
 /// <summary>Names the client's expired certificate in a timeout, because nodes say nothing to a client that they refuse.</summary>
 internal static class CertificateExpiry
 {
+    /// <summary>The timeout for nodes that did not respond, with the expiry as its cause if that applies.</summary>
+    public static DynamoUnavailableException NoAnswer(
+        ActorSystem system, IEnumerable<NodeAddress> nodes, TimeSpan timeout) =>
+        Explain(system, DynamoUnavailableException.NoAnswer(nodes, timeout));
+
     public static Exception Explain(ActorSystem system, Exception failure) =>
         failure is DynamoUnavailableException unavailable ? Explain(system, unavailable) : failure;
 

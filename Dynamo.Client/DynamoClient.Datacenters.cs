@@ -87,7 +87,7 @@ public sealed partial class DynamoClient
     }
 
     private DynamoUnavailableException NoAnswer(IEnumerable<NodeAddress> contacts, TimeSpan timeout) =>
-        CertificateExpiry.Explain(_system, DynamoUnavailableException.NoAnswer(contacts, timeout));
+        CertificateExpiry.NoAnswer(_system, contacts, timeout);
 
     private static bool MayRepeatElsewhere(DynamoException? error) =>
         error is { IsTransient: true, MayHaveTakenEffect: false };

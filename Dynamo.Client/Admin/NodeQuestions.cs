@@ -198,7 +198,10 @@ internal sealed class NodeQuestions(ActorSystem system)
         }
         catch (AskTimeoutException)
         {
-            throw CertificateExpiry.Explain(system, DynamoUnavailableException.NoAnswer([node], timeout));
+            throw NoAnswer([node], timeout);
         }
     }
+
+    public DynamoUnavailableException NoAnswer(IEnumerable<NodeAddress> nodes, TimeSpan timeout) =>
+        CertificateExpiry.NoAnswer(system, nodes, timeout);
 }

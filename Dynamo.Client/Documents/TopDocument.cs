@@ -30,7 +30,7 @@ internal sealed record TopDocument(
             member => admin.Nodes.AskRootAsync<TopReport>(member.Address, new TopRequest(), timeout, cancellation),
             cancellation).ConfigureAwait(false);
         if (!reports.Received.Any())
-            throw DynamoUnavailableException.NoAnswer(cluster.Present.Select(m => m.Address), timeout);
+            throw admin.Nodes.NoAnswer(cluster.Present.Select(m => m.Address), timeout);
         var top = TopLists.Merge([.. reports.Received.Select(report => report.Lists)], rows);
         return new(
             Keys(top.Requests), Keys(top.Bytes), Keys(top.Sizes), Keys(top.Siblings),

@@ -44,7 +44,7 @@ internal sealed class FeedMembers(
     public Task PauseAsync(TimeSpan time) => system.Pause(time, stop);
 
     public DynamoUnavailableException NoAnswer(TimeSpan timeout) =>
-        CertificateExpiry.Explain(system, DynamoUnavailableException.NoAnswer(options.Contacts, timeout));
+        CertificateExpiry.NoAnswer(system, options.Contacts, timeout);
 
     /// <returns>Null: no node responded.</returns>
     public Task<IWireMessage?> PollAsync(FeedPoll poll) => AskAsync(poll, poll with { WaitMs = 0 }, options.AttemptTimeout);
