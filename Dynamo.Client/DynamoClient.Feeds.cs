@@ -110,7 +110,8 @@ public sealed partial class DynamoClient
         var (known, deadline) = (await DirectoryAsync(site, cancellation).ConfigureAwait(false), Now + Timeout);
         var members = known.State.Present
             .OrderBy(member => member.Id != first)
-            .ThenBy(member => (known.Unreachable.Contains(member.Id), !_options.Contacts.Contains(member.Address)));
+            .ThenBy(member => known.Unreachable.Contains(member.Id))
+            .ThenBy(member => !_options.Contacts.Contains(member.Address));
         foreach (var member in members.TakeWhile(_ => Now < deadline))
         {
             try
@@ -118,8 +119,9 @@ public sealed partial class DynamoClient
                 var response = await _system.AskFromOutside<IWireMessage>(
                     NodePaths.GossiperAt(_system, member.Address), new DirectoryRequest(known.StateHash),
                     _options.AttemptTimeout, cancellation).ConfigureAwait(false);
-                var (name, state) = response is ClusterDirectory its ? (its.ClusterName, its.State) : (known.ClusterName, known.State);
-                if (name != known.ClusterName) continue;
+                var directory = response as ClusterDirectory ?? known;
+                if (directory.ClusterName != known.ClusterName) continue;
+                var state = directory.State;
                 // Commands do not wait for a node that has left, so its state may lack their changes.
                 if (!state.Ring.To.IsNone && !state.IsGone(member.Id)) return state;
             }
