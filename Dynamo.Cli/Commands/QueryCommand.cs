@@ -67,7 +67,8 @@ internal sealed class QueryCommand
 
     private async Task WarnOfOtherTypeAsync(ParseResult parsed, DynamoClient dynamo, CancellationToken cancellation)
     {
-        var advice = await _range.FindMismatchAsync(parsed, () => _key.TryReadFirstItemAsync(parsed, dynamo, cancellation));
+        var advice = await _range.FindMismatchAsync(
+            parsed, isStrict: false, () => _key.TryReadFirstItemAsync(parsed, dynamo, cancellation));
         if (advice is not null) await Console.Error.WriteLineAsync($"dynamo: {TerminalText.Line(advice)}");
     }
 

@@ -48,21 +48,19 @@ internal sealed class RangeOptions(SortTypeOption type)
     }
 
     /// <summary>Compares the notation of the bounds with that of the collection's first sort key.</summary>
+    /// <param name="isStrict">Judge by <see cref="SortMismatch.StrictAdviceFor"/>, as a delete must.</param>
     /// <param name="readFirst">Called only if the notations can differ. Returns null for an empty collection.</param>
     /// <returns>Advice for the user; null: the bounds fit.</returns>
-    public async Task<string?> FindMismatchAsync(ParseResult parsed, Func<Task<DynamoItem?>> readFirst)
-    {
-        string[] bounds = [.. BoundsOf(parsed).Select(parts => parts[0])];
-        if (!SortMismatch.IsPossible(bounds, type.Of(parsed))) return null;
-        return await readFirst() is { } item ? SortMismatch.AdviceFor(bounds, type.Of(parsed), item.Sort) : null;
-    }
-
-    /// <summary>As <see cref="FindMismatchAsync"/>, by <see cref="SortMismatch.StrictAdviceFor"/>.</summary>
-    public async Task<string?> FindAnyMismatchAsync(ParseResult parsed, Func<Task<DynamoItem?>> readFirst)
+    public async Task<string?> FindMismatchAsync(ParseResult parsed, bool isStrict, Func<Task<DynamoItem?>> readFirst)
     {
         var bounds = BoundsOf(parsed);
-        if (bounds.Length == 0) return null;
-        return await readFirst() is { } item ? SortMismatch.StrictAdviceFor(bounds, type.Of(parsed), item.Sort) : null;
+        string[] firstParts = [.. bounds.Select(parts => parts[0])];
+        var canDiffer = isStrict ? bounds.Length > 0 : SortMismatch.IsPossible(firstParts, type.Of(parsed));
+        if (!canDiffer) return null;
+        if (await readFirst() is not { } item) return null;
+        return isStrict
+            ? SortMismatch.StrictAdviceFor(bounds, type.Of(parsed), item.Sort)
+            : SortMismatch.AdviceFor(firstParts, type.Of(parsed), item.Sort);
     }
 
     private string[][] BoundsOf(ParseResult parsed) =>
