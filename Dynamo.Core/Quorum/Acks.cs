@@ -9,7 +9,9 @@ namespace Dynamo.Core.Quorum;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Acks(ImmutableArray<Participant> Participants, ulong Acked, ulong Synced)
 {
-    public bool HasAcked(int place) => (Acked >> place & 1) != 0;
+    internal PlaceSet AckedPlaces => new(Acked);
 
-    public bool HasSynced(int place) => (Synced >> place & 1) != 0;
+    public bool HasAcked(int place) => AckedPlaces.Contains(place);
+
+    public bool HasSynced(int place) => new PlaceSet(Synced).Contains(place);
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Numerics;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Quorum;
@@ -18,15 +17,18 @@ public struct RequestQuorum
     // The first participants that are enough for the verdict.
     private readonly int _sufficient;
 
-    // Sets of places, a bit for each.
-    private ulong _primaries;
-    private ulong _pending;
-    private ulong _acked;
-    private ulong _synced;
-    private ulong _observers;
-    private ulong _observed;
-    private ulong _awaited;
-    private ulong _excused;
+    private PlaceSet _primaries;
+    private PlaceSet _pending;
+    private PlaceSet _acked;
+    private PlaceSet _synced;
+
+    // The acknowledgement of an observer goes into _observed, and not into _acked.
+    private PlaceSet _observers;
+    private PlaceSet _observed;
+
+    // See SetAwaited. The other groups of a joint quorum do not wait for an excused participant.
+    private PlaceSet _awaited;
+    private PlaceSet _excused;
 
     // The other groups of a joint quorum; null unless the partition moves.
     private QuorumGroup[]? _groups;
@@ -45,55 +47,74 @@ public struct RequestQuorum
 
     public Needed Needed { get; }
 
-    public readonly int AckCount => BitOperations.PopCount(_acked);
+    public readonly int AckCount => _acked.Count;
 
-    public readonly int PrimaryCount => BitOperations.PopCount(_acked & _primaries);
+    public readonly int PrimaryCount => _acked.Intersect(_primaries).Count;
 
     /// <summary>The primaries that have acknowledged or still may.</summary>
-    internal readonly int PossiblePrimaries => BitOperations.PopCount((_acked | _pending) & _primaries);
+    internal readonly int PossiblePrimaries => _acked.Union(_pending).Intersect(_primaries).Count;
 
-    public readonly int PendingCount => BitOperations.PopCount(_pending);
+    public readonly int PendingCount => _pending.Count;
 
-    public readonly bool IsPrimaryPending => (_pending & _primaries) != 0;
+    public readonly bool IsPrimaryPending => _pending.Overlaps(_primaries);
 
-    public readonly bool IsComplete => _pending == 0;
+    public readonly bool IsComplete => _pending.IsEmpty;
 
     public readonly Verdict Verdict => !IsReachable ? Verdict.Unreachable
-        : !Suffice(_acked, _synced) || (_pending & _awaited) != 0 ? Verdict.Pending
+        : !Suffice(_acked, _synced) || _pending.Overlaps(_awaited) ? Verdict.Pending
         : _groups is null ? Verdict.Met : VerdictOf(_groups);
 
     /// <summary>Those that have acknowledged so far.</summary>
-    public readonly Acks Acks => new(Participants, _acked, _synced);
+    public readonly Acks Acks => new(Participants, _acked.Bits, _synced.Bits);
 
-    private readonly bool IsReachable => Suffice(_acked | (_pending & ~_observers), _synced | (_pending & ~_observers));
+    private readonly PlaceSet AckedOrObserved => _acked.Union(_observed);
 
-    public readonly bool HasAnswered(int place) => (_pending & Bit(place)) == 0;
+    private readonly bool IsReachable
+    {
+        get
+        {
+            var mayAck = _pending.Except(_observers);
+            return Suffice(_acked.Union(mayAck), _synced.Union(mayAck));
+        }
+    }
 
-    /// <param name="places">A bit for each.</param>
-    internal readonly bool IsAnyPending(ulong places) => (_pending & places) != 0;
+    public readonly bool HasAnswered(int place) => !_pending.Contains(place);
 
-    public readonly bool HasAcked(int place) => ((_acked | _observed) & Bit(place)) != 0;
+    internal readonly bool IsAnyPending(PlaceSet places) => _pending.Overlaps(places);
+
+    /// <summary>Whether one of these participants has acknowledged. Observers do not count.</summary>
+    internal readonly bool IsAnyAcked(PlaceSet places) => _acked.Overlaps(places);
+
+    public readonly bool HasAcked(int place) => AckedOrObserved.Contains(place);
 
     /// <summary>Whether the verdict may depend on this participant. As long as none fails, the first ones that suffice decide it.</summary>
     public readonly bool DependsOn(int place) =>
-        place < _sufficient || _awaited != 0 || _groups is not null || AckCount + PendingCount < Participants.Length;
+        place < _sufficient || !_awaited.IsEmpty || _groups is not null
+        || AckCount + PendingCount < Participants.Length;
 
     public void Ack(int place, bool isSynced = false)
     {
         if (HasAnswered(place)) return;
-        _pending &= ~Bit(place);
-        _observed |= _observers & Bit(place);
-        if (IsObserver(place)) return;
-        _acked |= Bit(place);
-        if (isSynced) _synced |= Bit(place);
+        _pending = _pending.Without(place);
+        if (IsObserver(place))
+        {
+            _observed = _observed.With(place);
+            return;
+        }
+        _acked = _acked.With(place);
+        if (isSynced) _synced = _synced.With(place);
     }
 
     /// <summary>Takes back a participant's acknowledgement, because it is asked again.</summary>
-    internal void Reopen(int place) =>
-        (_pending, _acked, _synced, _observed) =
-            (_pending | Bit(place), _acked & ~Bit(place), _synced & ~Bit(place), _observed & ~Bit(place));
+    internal void Reopen(int place)
+    {
+        _pending = _pending.With(place);
+        _acked = _acked.Without(place);
+        _synced = _synced.Without(place);
+        _observed = _observed.Without(place);
+    }
 
-    public void Fail(int place) => _pending &= ~Bit(place);
+    public void Fail(int place) => _pending = _pending.Without(place);
 
     /// <returns>The fallback's place.</returns>
     public int Add(Participant fallback)
@@ -113,52 +134,64 @@ public struct RequestQuorum
     /// <summary>Counts the acknowledgements of primaries and observers against other groups than the request's own.</summary>
     /// <inheritdoc cref="QuorumGroup.Shortfall"/>
     internal readonly (int Needed, int Had)? ShortfallOf(IEnumerable<QuorumGroup> groups, int min = 0) =>
-        QuorumGroup.Shortfall(groups, NodesAt(_acked | _observed), min);
+        QuorumGroup.Shortfall(groups, NodesAt(AckedOrObserved), min);
 
     /// <summary>Adds a participant that counts only in the groups that name it.</summary>
     internal void AddObserver(NodeId node)
     {
-        _observers |= Bit(Add(new Participant(node, null)));
-        _primaries &= ~_observers;
+        var place = Add(new Participant(node, null));
+        _observers = _observers.With(place);
+        _primaries = _primaries.Without(place);
     }
 
-    internal readonly bool IsObserver(int place) => (_observers & Bit(place)) != 0;
+    internal readonly bool IsObserver(int place) => _observers.Contains(place);
 
     /// <summary>Sets whether the verdict waits for a participant even if the others suffice.</summary>
-    internal void SetAwaited(int place, bool isAwaited) =>
-        (_awaited, _excused) = isAwaited ? (_awaited | Bit(place), _excused) : (_awaited & ~Bit(place), _excused | Bit(place));
+    internal void SetAwaited(int place, bool isAwaited)
+    {
+        if (isAwaited)
+        {
+            _awaited = _awaited.With(place);
+            return;
+        }
+        _awaited = _awaited.Without(place);
+        _excused = _excused.With(place);
+    }
 
     /// <summary>The answers that are needed and those that came, in words.</summary>
     public readonly string Shortfall()
     {
         var parts = new List<string>(3) { $"{AckCount} of the {Needed.Answers} needed answered" };
         if (Needed.Primaries > 0) parts.Add($"{PrimaryCount} of {Needed.Primaries} primaries");
-        if (Needed.Synced > 0) parts.Add($"{BitOperations.PopCount(_synced)} of {Needed.Synced} synced");
+        if (Needed.Synced > 0) parts.Add($"{_synced.Count} of {Needed.Synced} synced");
         if (ShortfallOf(_groups ?? []) is var (needed, had)) parts.Add($"{had} of {needed} primaries of the new ring");
         return string.Join(", ", parts);
     }
 
-    private static ulong Bit(int place) => 1UL << place;
-
-    private readonly Func<NodeId, bool> NodesAt(ulong places) =>
-        Participants.Where((participant, place) => participant.IsPrimary && (places & Bit(place)) != 0)
+    private readonly Func<NodeId, bool> NodesAt(PlaceSet places) =>
+        Participants.Where((participant, place) => participant.IsPrimary && places.Contains(place))
             .Select(participant => participant.Node).ToHashSet().Contains;
 
     private readonly Verdict VerdictOf(QuorumGroup[] groups)
     {
-        var (responded, awaited, answers) = (NodesAt(_acked | _observed), NodesAt(_pending & ~_excused), Needed.Answers);
-        return QuorumGroup.Shortfall(groups, NodesAt(_acked | _observed | _pending)) is not null ? Verdict.Unreachable
-            : QuorumGroup.Shortfall(groups, responded) is not null
-                || groups.Any(group => group.Nodes.Count(responded) < answers && group.Nodes.Any(awaited)) ? Verdict.Pending
-            : Verdict.Met;
+        var possible = NodesAt(AckedOrObserved.Union(_pending));
+        if (QuorumGroup.Shortfall(groups, possible) is not null) return Verdict.Unreachable;
+        var responded = NodesAt(AckedOrObserved);
+        if (QuorumGroup.Shortfall(groups, responded) is not null) return Verdict.Pending;
+        var awaited = NodesAt(_pending.Except(_excused));
+        foreach (var group in groups)
+            if (group.Nodes.Count(responded) < Needed.Answers && group.Nodes.Any(awaited)) return Verdict.Pending;
+        return Verdict.Met;
     }
 
     private void Await(int place)
     {
-        _pending |= Bit(place);
-        if (Participants[place].IsPrimary) _primaries |= Bit(place);
+        _pending = _pending.With(place);
+        if (Participants[place].IsPrimary) _primaries = _primaries.With(place);
     }
 
-    private readonly bool Suffice(ulong acked, ulong synced) =>
-        BitOperations.PopCount(acked) >= Needed.Answers && BitOperations.PopCount(acked & _primaries) >= Needed.Primaries && BitOperations.PopCount(synced) >= Needed.Synced;
+    private readonly bool Suffice(PlaceSet acked, PlaceSet synced) =>
+        acked.Count >= Needed.Answers
+        && acked.Intersect(_primaries).Count >= Needed.Primaries
+        && synced.Count >= Needed.Synced;
 }

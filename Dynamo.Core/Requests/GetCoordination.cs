@@ -102,10 +102,10 @@ public sealed class GetCoordination : Coordination
 
     private bool LacksFormer => FormerShortfall is not null;
 
-    private bool AwaitsTaker => (Quorum.Acks.Acked & _takers) == 0 && Quorum.IsAnyPending(_takers);
+    private bool AwaitsTaker => !Quorum.IsAnyAcked(new PlaceSet(_takers)) && Quorum.IsAnyPending(new PlaceSet(_takers));
 
     // A put that fallbacks helped to acknowledge may be on one primary alone.
-    private bool AwaitsPossibleHolder => Quorum.IsAnyPending(_possibleHolders) && Merged.Siblings.IsEmpty;
+    private bool AwaitsPossibleHolder => Quorum.IsAnyPending(new PlaceSet(_possibleHolders)) && Merged.Siblings.IsEmpty;
 
     private bool IsBeforeUpdate { get; init; }
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Numerics;
 using Dynamo.Core.DataTypes;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
@@ -58,9 +57,13 @@ public abstract record Outcome
         /// <summary>A line for each node that has stored the write, the coordinator first.</summary>
         public ImmutableArray<ReceiptLine> Receipt()
         {
-            var receipt = Arrays.New(BitOperations.PopCount(By.Acked), out Span<ReceiptLine> lines);
-            for (int place = 0, i = 0; i < lines.Length; place++)
-                if (By.HasAcked(place)) lines[i++] = new ReceiptLine(By.Participants[place].Node, By.Participants[place].FallbackFor, By.HasSynced(place));
+            var receipt = Arrays.New(By.AckedPlaces.Count, out Span<ReceiptLine> lines);
+            var next = 0;
+            foreach (var place in By.AckedPlaces)
+            {
+                var participant = By.Participants[place];
+                lines[next++] = new ReceiptLine(participant.Node, participant.FallbackFor, By.HasSynced(place));
+            }
             return receipt;
         }
     }

@@ -1,3 +1,4 @@
+using Dynamo.Core.Quorum;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 
@@ -9,12 +10,10 @@ namespace Dynamo.Core.Requests;
 /// </summary>
 internal sealed class Restamping
 {
-    private readonly List<int> _waiting = [];
     private long _aboveMs = long.MinValue;
-
-    // Sets of places: sent the current stamp; have answered before.
-    private ulong _current = ulong.MaxValue;
-    private ulong _answered;
+    private PlaceSet _sentCurrentStamp = PlaceSet.All;
+    private PlaceSet _answered;
+    private PlaceSet _waiting;
 
     /// <summary>What follows from a participant's answer.</summary>
     internal enum Next
@@ -36,17 +35,17 @@ internal sealed class Restamping
     public bool IsUnderWay { get; private set; }
 
     /// <summary>The participant was sent the current stamp.</summary>
-    public void Sent(int place) => _current |= Bit(place);
+    public void Sent(int place) => _sentCurrentStamp = _sentCurrentStamp.With(place);
 
     /// <param name="keptMs">The stamp of the write that the participant keeps instead; null: it took this one.</param>
     public Next Answered(int place, long? keptMs)
     {
         // A write that arrived after the participant's first answer is concurrent and may win. This bounds the restamps.
-        var mustOvertake = keptMs > _aboveMs && (_answered & Bit(place)) == 0;
-        _answered |= Bit(place);
+        var mustOvertake = keptMs > _aboveMs && !_answered.Contains(place);
+        _answered = _answered.With(place);
         if (mustOvertake) _aboveMs = keptMs!.Value;
-        else if (!IsUnderWay) return (_current & Bit(place)) != 0 ? Next.Take : Next.Send;
-        _waiting.Add(place);
+        else if (!IsUnderWay) return _sentCurrentStamp.Contains(place) ? Next.Take : Next.Send;
+        _waiting = _waiting.With(place);
         return IsUnderWay ? Next.Wait : Next.Restamp;
     }
 
@@ -61,13 +60,12 @@ internal sealed class Restamping
     public bool IsOvertaken(VersionSet stamped) => stamped.LastWrite?.TimestampMs <= _aboveMs && _aboveMs < long.MaxValue;
 
     /// <returns>The participants that wait for the new stamp.</returns>
-    public int[] End()
+    public PlaceSet End()
     {
-        int[] waiting = [.. _waiting];
-        _waiting.Clear();
-        (IsUnderWay, _current) = (false, 0);
+        var waiting = _waiting;
+        _waiting = PlaceSet.Empty;
+        _sentCurrentStamp = PlaceSet.Empty;
+        IsUnderWay = false;
         return waiting;
     }
-
-    private static ulong Bit(int place) => 1UL << place;
 }
