@@ -1,21 +1,31 @@
 using System.Collections.Immutable;
-using System.Numerics;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
+using Response = Dynamo.Core.Requests.ReadResponses.Response;
 
 namespace Dynamo.Core.Requests;
 
 /// <summary>
-/// One get: the first participant is asked for its whole set, the others for a digest. A digest that equals that of a set in hand counts as an answer; for
-/// any other digest, the replica's set is fetched too. When all have answered, primaries that held less are repaired.
+/// One get, in five steps that this file follows:
+/// <list type="number">
+/// <item>Begin: the first participant is asked for its whole set, and the others for a digest.</item>
+/// <item>Responses: each is recorded, and each set is merged.</item>
+/// <item>Comparison: a digest that equals that of a set in hand counts. For any other, the set is fetched too.</item>
+/// <item>Verdict: the client gets the merged set once the quorum is met.</item>
+/// <item>Repair: when all have responded, the primaries that held less are sent the merged set.</item>
+/// </list>
 /// </summary>
-/// <remarks>A spare is a participant that is asked only if another one is late, fails, abstains or disagrees.</remarks>
+/// <remarks>
+/// The special cases are the spares (GetCoordination.Spares.cs), <see cref="Takers"/>,
+/// <see cref="EmptyHandedFallbacks"/>, <see cref="AbsenceProof"/>, <see cref="FormerShortfall"/> and
+/// <see cref="BeforeUpdate"/>.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GetCoordination : Coordination
+public sealed partial class GetCoordination : Coordination
 {
     // By place, shared by all gets.
     private static readonly (Effect Whole, Effect Digest)[] Asks =
@@ -24,28 +34,31 @@ public sealed class GetCoordination : Coordination
 
     private readonly StorageKey _key;
     private readonly ConflictMode _conflicts;
-    private readonly List<Known> _known;
-    private readonly int _first;
     private readonly bool _overlapsWrites;
-    private readonly int _settling;
     private readonly int _writeQuorum;
+    private readonly int _settling;
+
+    // All participants except the fallbacks that are added later.
+    private readonly PlaceSet _initial;
+    private readonly ReadResponses _responses;
+    private PlaceSet _askedWhole;
+    private PlaceSet _askedWholeTwice;
 
     // The rest of the joint quorum while N changes; otherwise null.
-    private readonly QuorumGroup[]? _former;
-    private int _uncounted;
-    private ulong _emptyHanded;
-    private ulong _askedWhole;
-    private ulong _askedAgain;
-    private ulong _spares;
-    private bool _hadSpares;
+    private readonly QuorumGroup[]? _formerQuorum;
+    private Takers _takers;
+    private EmptyHandedFallbacks _emptyHanded;
+    private AbsenceProof _absence;
 
-    // Both empty until a primary refuses writes: those primaries, and the other healthy ones.
-    private ulong _refusers;
-    private ulong _takers;
+    /// <summary>The join of every set in hand.</summary>
+    public VersionSet Merged { get; private set; } = VersionSet.Empty;
 
-    // Set by ProveAbsence: the W of the puts that the read must overlap, and the healthy primaries.
-    private int? _overlappedW;
-    private ulong _possibleHolders;
+    /// <summary>The primaries that responded without counting: see <see cref="Abstained"/>.</summary>
+    public ImmutableArray<NodeId> Abstainers { get; private set; } = [];
+
+    private bool IsBeforeUpdate { get; init; }
+
+    // 1. Begin
 
     /// <param name="view">The current view; its ring is not empty.</param>
     /// <param name="isQueried">See <see cref="ReadPurpose.QueriedGet"/>.</param>
@@ -62,56 +75,15 @@ public sealed class GetCoordination : Coordination
         if (Replicas.Move is not null)
         {
             Widen(view, awaitsAll: true);
-            _former = ReadQuorums.Of(
-                view, key.Bucket, rules, Replicas.Partition, isQueried ? ReadPurpose.QueriedGet : ReadPurpose.Get);
+            var purpose = isQueried ? ReadPurpose.QueriedGet : ReadPurpose.Get;
+            _formerQuorum = ReadQuorums.Of(view, key.Bucket, rules, Replicas.Partition, purpose);
         }
         JoinNextRing(Replicas, view);
-        _known = new List<Known>(Participants.Length);
-        _first = Participants.Length;
+        _initial = PlaceSet.Below(Participants.Length);
+        _responses = new ReadResponses(Participants.Length);
         // The first participant, and every fallback that is added later.
-        _askedWhole = Bit(0) | ~(Bit(Participants.Length) - 1);
+        _askedWhole = PlaceSet.All.Except(_initial).With(0);
     }
-
-    /// <summary>The join of every set in hand.</summary>
-    public VersionSet Merged { get; private set; } = VersionSet.Empty;
-
-    /// <summary>The primaries that responded without counting: see <see cref="Abstained"/>.</summary>
-    public ImmutableArray<NodeId> Abstainers { get; private set; } = [];
-
-    internal ImmutableArray<UpdateLog.Entry> Unsettled =>
-        Merged.Updates.IsEmpty ? [] : UnsettledUpdates.Of(Merged, dot => PrimariesWith(dot) >= _settling);
-
-    internal bool HasSpares => _spares != 0 && !IsOver;
-
-    private protected override bool WantsFallback => Quorum.Verdict != Verdict.Met;
-
-    private protected override Verdict CurrentVerdict => Quorum.Verdict switch
-    {
-        Verdict.Met when LacksFormer => Quorum.IsComplete ? Verdict.Unreachable : Verdict.Pending,
-        Verdict.Met when AwaitsTaker || AwaitsPossibleHolder => Verdict.Pending,
-        // A fallback's answer says nothing about the writes that the primaries hold.
-        Verdict.Met when IsBeforeUpdate && Quorum.IsPrimaryPending && Quorum.PrimaryCount < Quorum.Needed.Answers =>
-            Verdict.Pending,
-        var verdict => verdict,
-    };
-
-    // A new primary may still be empty, so "not found" always needs a former one. Sloppy updates stay available.
-    private (int Needed, int Had)? FormerShortfall =>
-        _former is null || (IsBeforeUpdate && Quorum.Needed.Primaries == 0) ? null
-        : Quorum.ShortfallOf(_former, min: Merged.IsEmpty ? 1 : 0);
-
-    private bool LacksFormer => FormerShortfall is not null;
-
-    private bool AwaitsTaker => !Quorum.IsAnyAcked(new PlaceSet(_takers)) && Quorum.IsAnyPending(new PlaceSet(_takers));
-
-    // A put that fallbacks helped to acknowledge may be on one primary alone.
-    private bool AwaitsPossibleHolder => Quorum.IsAnyPending(new PlaceSet(_possibleHolders)) && Merged.Siblings.IsEmpty;
-
-    private bool IsBeforeUpdate { get; init; }
-
-    // Fewer primaries may all have missed a write, and so may the current ones while N changes.
-    private bool OverlapsWriteQuorum => _overlappedW is { } w && Replicas.Move is null
-        && Quorum.ShortfallOf(Replicas.Groups(Math.Max(1, Replicas.Primaries.Length - w + 1))) is null;
 
     /// <summary>
     /// The read that precedes an update of a data type. Every update needs one: on a replica that missed a delete, even
@@ -125,73 +97,35 @@ public sealed class GetCoordination : Coordination
         var replicas = Placement.For(view.State, key, rules.N);
         var nodes = view.ParticipantsOf(replicas.Partition, rules.N).Participants;
         // Quorums that need not overlap promise no order, so the read demands no more nodes than the write does.
-        var (r, pr) = rules.R + rules.W > rules.N
-            ? (rules.R, rules.PR) : (Math.Min(rules.R, rules.W), Math.Min(rules.PR, rules.PW));
+        var overlapsWrites = rules.R + rules.W > rules.N;
+        var r = overlapsWrites ? rules.R : Math.Min(rules.R, rules.W);
+        var pr = overlapsWrites ? rules.PR : Math.Min(rules.PR, rules.PW);
         var read = rules with { R = Math.Min(r, nodes.Length), PR = Math.Min(pr, nodes.Length) };
         if (read is { R: 1, PR: <= 1 } && nodes[0].IsPrimary && isComplete && !replicas.IsChanging) return null;
         return new GetCoordination(key, read, ConflictMode.Siblings, deadline, view) { IsBeforeUpdate = true };
     }
 
-    public override bool IsAwaited(int place) => _hadSpares ? !IsReplied : base.IsAwaited(place);
-
     /// <summary>
     /// Call before <see cref="Begun"/>, to find out whether the key <see cref="Outcome.Found.IsSurelyAbsent"/>. A read
     /// that finds nothing then waits for every healthy primary.
     /// </summary>
-    internal void ProveAbsence(int bucketW, ClusterView view)
-    {
-        _overlappedW = Math.Min(_writeQuorum, bucketW);
-        _possibleHolders = HealthyPrimaries(view);
-    }
+    internal void ProveAbsence(int bucketW, ClusterView view) =>
+        _absence = new AbsenceProof(Math.Min(_writeQuorum, bucketW), HealthyPrimaries(view));
 
-    /// <summary>
-    /// Call before <see cref="Begun"/>. The first participant and the best healthy primaries make the quorum, and the
-    /// rest become spares. A joint quorum has no spares. Nor has a read that may miss writes: it relies on read repair.
-    /// </summary>
-    internal void ChooseSpares(SpareReads peers, ClusterView view)
-    {
-        var all = Participants;
-        if (!_overlapsWrites || _former is not null || !all[0].IsPrimary || Quorum.DependsOn(all.Length - 1)) return;
-        var spares = Bit(all.Length) - 1 - Bit(0);
-        for (var asked = 1; asked < Math.Max(Quorum.Needed.Answers, Quorum.Needed.Primaries); asked++)
-        {
-            var (best, bestRank) = (0, long.MaxValue);
-            for (var place = 1; place < all.Length && bestRank > 0; place++)
-            {
-                var node = all[place].Node;
-                if ((spares & Bit(place)) == 0 || !all[place].IsPrimary || view.Unreachable.Contains(node)) continue;
-                if (peers.RankOf(node) is var rank && rank < bestRank) (best, bestRank) = (place, rank);
-            }
-            if (best == 0) return;
-            spares &= ~Bit(best);
-        }
-        (_spares, _hadSpares) = (spares, true);
-    }
-
-    /// <summary>The get takes unusually long: asks the spares, and lets the next gets avoid the silent replicas.</summary>
-    internal void Overdue(SpareReads peers, TimeSpan now, List<Effect> effects)
-    {
-        if (!HasSpares) return;
-        var silent = ~_spares;
-        foreach (var known in _known) silent &= ~Bit(known.Place);
-        for (var place = 1; place < _first; place++)
-            if ((silent & Bit(place)) != 0) peers.Avoid(Participants[place].Node, now);
-        // Digests count only against a whole set, so a spare replaces the first participant's.
-        if ((silent & Bit(0)) != 0) _askedWhole |= Bit(BitOperations.TrailingZeroCount(_spares));
-        AskSpares(effects);
-    }
-
-    /// <param name="skipped">Nodes that are believed down, if the get would rather be stale than wait for their timeout.</param>
+    /// <summary>Asks every participant except the spares.</summary>
+    /// <param name="skipped">
+    /// Nodes that are believed down, if the get would rather be stale than wait for their timeout.
+    /// </param>
     public void Begun(List<Effect> effects, IReadOnlySet<NodeId>? skipped = null)
     {
         for (var place = 0; place < Participants.Length; place++)
         {
             if (skipped?.Contains(Participants[place].Node) == true)
             {
-                _spares &= ~Bit(place);
+                _spares = _spares.Without(place);
                 Quorum.Fail(place);
             }
-            else if ((_spares & Bit(place)) == 0)
+            else if (!_spares.Contains(place))
             {
                 effects.Add(Question(place));
             }
@@ -200,11 +134,27 @@ public sealed class GetCoordination : Coordination
         Settle(effects);
     }
 
+    private protected override Effect Question(int place) =>
+        _askedWhole.Contains(place) ? Asks[place].Whole : Asks[place].Digest;
+
+    private PlaceSet HealthyPrimaries(ClusterView view)
+    {
+        var healthy = PlaceSet.Empty;
+        foreach (var place in _initial)
+        {
+            var participant = Participants[place];
+            if (participant.IsPrimary && view.IsHealthy(participant.Node)) healthy = healthy.With(place);
+        }
+        return healthy;
+    }
+
+    // 2. Responses. Failures and timeouts arrive at Coordination.Failed.
+
     /// <summary>A participant's whole set came.</summary>
     public void AnsweredWhole(int place, VersionSet set, List<Effect> effects)
     {
         if (HasAnswered(place)) return;
-        Know(new Known(place, VersionCodec.Digest(_key, set), set));
+        _responses.Put(new Response(place, VersionCodec.Digest(_key, set), set));
         Merged = Merged.Merge(set, _conflicts);
         Count(place);
         Compare(effects);
@@ -219,15 +169,13 @@ public sealed class GetCoordination : Coordination
         {
             Failed(place, isLate: false, now, view, effects);
         }
-        else if (IsAskedWhole(place))
+        else if (_askedWhole.Contains(place))
         {
-            // The set did not fit into the answer. Once it may have been for the others beside it; a second time, the set alone is too large.
-            effects.Add((_askedAgain & Bit(place)) == 0 ? Question(place) : new Effect.AskSlices(place));
-            _askedAgain |= Bit(place);
+            AskAgainForLargeSet(place, effects);
         }
         else
         {
-            Know(new Known(place, digest, Set: null));
+            _responses.Put(new Response(place, digest, Set: null));
             Compare(effects);
             Settle(effects);
         }
@@ -246,63 +194,23 @@ public sealed class GetCoordination : Coordination
     }
 
     /// <summary>
-    /// Call before the response of a primary that refuses writes. Such replicas miss every write for as long as their disks
-    /// are full, so they make no quorum among themselves while a healthy primary that takes writes may still respond.
+    /// Call before the response of a primary that refuses writes. The get then waits for one of the
+    /// <see cref="Takers"/>.
     /// </summary>
     public void HeardRefuser(int place, ClusterView view, List<Effect> effects)
     {
         if (IsReplied) return;
-        if (_refusers == 0) _takers = HealthyPrimaries(view);
-        (_refusers, _takers) = (_refusers | Bit(place), _takers & ~Bit(place));
+        _takers.AddRefuser(place, HealthyPrimaries(view));
         AskSpares(effects);
     }
 
-    /// <summary>The primaries, former and incoming ones too, that have responded with all of <see cref="Merged"/>.</summary>
-    internal HashSet<NodeId> HoldersOfMerged()
+    // A replica sends a digest instead of a set that does not fit into its message. The first time, the other sets in
+    // that message may have taken the room. The second time, the set alone is too large.
+    private void AskAgainForLargeSet(int place, List<Effect> effects)
     {
-        var whole = DigestOfMerged();
-        return
-        [
-            .. from known in _known
-               where Participants[known.Place].IsPrimary && Quorum.HasAcked(known.Place) && !Lags(known, whole)
-               select Participants[known.Place].Node,
-        ];
+        effects.Add(_askedWholeTwice.Contains(place) ? new Effect.AskSlices(place) : Question(place));
+        _askedWholeTwice = _askedWholeTwice.With(place);
     }
-
-    /// <summary>A write of the key has overtaken this get, which is answered: what replicas hold now does not show what they had missed.</summary>
-    public void Overtaken(List<Effect> effects)
-    {
-        if (!IsOver) End(effects);
-    }
-
-    private protected override Effect Question(int place) => IsAskedWhole(place) ? Asks[place].Whole : Asks[place].Digest;
-
-    private protected override Outcome Success() => new Outcome.Found(Merged, Quorum.AckCount)
-    {
-        IsSurelyAbsent = Merged.Siblings.IsEmpty && OverlapsWriteQuorum,
-    };
-
-    private protected override Outcome NotMet(string when)
-    {
-        if (!Abstainers.IsEmpty) when += $"; refilling the partition or unable to read the key: {string.Join(", ", Abstainers)}";
-        if (Quorum.Verdict == Verdict.Met && AwaitsTaker)
-            return new Outcome.NotMet($"only primaries that refuse writes answered{when}", Quorum.AckCount + 1, Quorum.AckCount);
-        if (Quorum.Verdict == Verdict.Met && AwaitsPossibleHolder)
-            return new Outcome.NotMet($"a primary that may hold the key did not answer{when}", Quorum.AckCount + 1, Quorum.AckCount);
-        if (Quorum.Verdict == Verdict.Met && FormerShortfall is var (needed, had))
-        {
-            var reason = $"N is changing, and {had} of the {needed} former primaries needed answered";
-            return new Outcome.NotMet(reason + when, needed, had);
-        }
-        var uncounted = _uncounted == 0 ? "" : $"; fallbacks that hold nothing do not count, and {_uncounted} answered";
-        return new Outcome.NotMet(Quorum.Shortfall() + when + uncounted, Quorum.Needed.Answers, Quorum.AckCount);
-    }
-
-    // The others' digests cannot be compared before the first place is settled: it must not keep them waiting.
-    private protected override bool CanWaitFor(int place) => place > 0 && (Quorum.Verdict != Verdict.Met || LacksFormer);
-
-    private protected override bool IsIrreplaceable(int place) =>
-        ((_takers & Bit(place)) != 0 && AwaitsTaker) || base.IsIrreplaceable(place);
 
     private protected override void Fail(int place, List<Effect> effects)
     {
@@ -311,130 +219,163 @@ public sealed class GetCoordination : Coordination
         Compare(effects);
     }
 
-    // Section 5: primaries that hold less than the merged set are sent it. A fallback keeps its set only until it can hand it over.
-    private protected override void Finish(List<Effect> effects)
-    {
-        if (Merged.IsEmpty) return;
-        var whole = DigestOfMerged();
-        foreach (var known in _known)
-        {
-            if (Lags(known, whole) && Participants[known.Place].IsPrimary && !Quorum.IsObserver(known.Place))
-                effects.Add(new Effect.Repair(known.Place));
-        }
-    }
+    private protected override bool WantsFallback => Quorum.Verdict != Verdict.Met;
 
-    private bool Lags(Known known, ulong merged) => known.Digest != merged || (known.Set is { } set && Merged.Revives(set));
+    // The others' digests cannot be compared before the first place is resolved: it must not keep them waiting.
+    private protected override bool CanWaitFor(int place) =>
+        place > 0 && (Quorum.Verdict != Verdict.Met || LacksFormerQuorum);
 
-    private ulong DigestOfMerged()
-    {
-        foreach (var known in _known)
-            if (ReferenceEquals(known.Set, Merged)) return known.Digest;
-        return VersionCodec.Digest(_key, Merged);
-    }
+    private protected override bool IsIrreplaceable(int place) =>
+        (_takers.Contains(place) && AwaitsTaker) || base.IsIrreplaceable(place);
 
-    // Counts the digests that equal that of a set in hand, and fetches the sets of the others.
+    // 3. Comparison of digests
+
+    // Counts the digests that equal that of a set in hand. Fetches the sets of the others, unless the first
+    // participant's set may still come and match them.
     private void Compare(List<Effect> effects)
     {
-        foreach (var known in _known)
+        foreach (var (place, digest, _) in _responses)
         {
-            if (IsSettled(known.Place)) continue;
-            if (IsInHand(known.Digest)) Count(known.Place);
-            else if (IsSettled(0) && !IsAskedWhole(known.Place))
-            {
-                _askedWhole |= Bit(known.Place);
-                effects.Add(Question(known.Place));
-            }
+            if (IsResolved(place)) continue;
+            if (_responses.HasSetOf(digest)) Count(place);
+            else if (IsResolved(0)) FetchSet(place, effects);
         }
-        JudgeEmptyHanded();
-        if (_spares == 0) return;
-        foreach (var known in _known)
-            if (known.Digest != _known[0].Digest) AskSpares(effects);
-        if (Quorum.Verdict != Verdict.Met) return;
-        if (AwaitsPossibleHolder) AskSpares(effects);
-        for (; _spares != 0; _spares &= _spares - 1) Quorum.Fail(BitOperations.TrailingZeroCount(_spares));
+        _emptyHanded.Decide(ref Quorum, isFound: !Merged.IsEmpty, _initial);
+        AskOrDismissSpares(effects);
     }
 
-    private void AskSpares(List<Effect> effects)
-    {
-        for (; _spares != 0; _spares &= _spares - 1) effects.Add(Question(BitOperations.TrailingZeroCount(_spares)));
-    }
+    // The get needs nothing more from the participant: its set is known, or it has failed.
+    private bool IsResolved(int place) => Quorum.HasAnswered(place) || _emptyHanded.IsUndecided(place);
 
-    private ulong HealthyPrimaries(ClusterView view)
-    {
-        var places = 0UL;
-        for (var place = 0; place < _first; place++)
-            if (Participants[place].IsPrimary && view.IsHealthy(Participants[place].Node)) places |= Bit(place);
-        return places;
-    }
-
-    private bool IsSettled(int place) => Quorum.HasAnswered(place) || (_emptyHanded & Bit(place)) != 0;
-
+    // Counts a participant whose set is known towards the quorum. An empty-handed fallback has to wait.
     private void Count(int place)
     {
-        if (!Merged.IsEmpty || Participants[place].IsPrimary || IsBeforeUpdate) Quorum.Ack(place);
-        else _emptyHanded |= Bit(place);
+        if (Merged.IsEmpty && !Participants[place].IsPrimary && !IsBeforeUpdate) _emptyHanded.Add(place);
+        else Quorum.Ack(place);
     }
 
-    // A fallback stands in for a primary that may hold the key. So one that holds nothing counts only once something was found. When all have answered and hold nothing, those
-    // count that took part from the start, if a primary was among them.
-    private void JudgeEmptyHanded()
+    private void FetchSet(int place, List<Effect> effects)
     {
-        if (_emptyHanded == 0) return;
-        var count = BitOperations.PopCount(_emptyHanded);
-        if (Merged.IsEmpty && Quorum.PendingCount > count) return;
-        for (; _emptyHanded != 0; _emptyHanded &= _emptyHanded - 1)
+        if (_askedWhole.Contains(place)) return;
+        _askedWhole = _askedWhole.With(place);
+        effects.Add(Question(place));
+    }
+
+    // 4. Verdict. Coordination.Settle reads it after each event, and replies once it is no longer pending.
+
+    private protected override Verdict CurrentVerdict
+    {
+        get
         {
-            var place = BitOperations.TrailingZeroCount(_emptyHanded);
-            if (!Merged.IsEmpty || (place < _first && Quorum.PrimaryCount > 0))
-            {
-                Quorum.Ack(place);
-            }
-            else
-            {
-                Quorum.Fail(place);
-                _uncounted++;
-            }
+            var verdict = Quorum.Verdict;
+            if (verdict != Verdict.Met) return verdict;
+            if (LacksFormerQuorum) return Quorum.IsComplete ? Verdict.Unreachable : Verdict.Pending;
+            if (AwaitsTaker || AwaitsPossibleHolder || AwaitsPrimaryBeforeUpdate) return Verdict.Pending;
+            return Verdict.Met;
         }
     }
 
-    private bool IsInHand(ulong digest)
+    private bool LacksFormerQuorum => FormerShortfall() is not null;
+
+    private bool AwaitsTaker => _takers.AreAwaited(in Quorum);
+
+    private bool AwaitsPossibleHolder => _absence.AwaitsHolder(in Quorum, Merged);
+
+    // Fallbacks have completed the quorum, but they say nothing about the writes that the primaries hold.
+    private bool AwaitsPrimaryBeforeUpdate =>
+        IsBeforeUpdate && Quorum.IsPrimaryPending && Quorum.PrimaryCount < Quorum.Needed.Answers;
+
+    /// <summary>While N changes, a get also needs a quorum of the former primaries.</summary>
+    /// <returns>Null: that quorum is met, or is not needed.</returns>
+    private (int Needed, int Had)? FormerShortfall()
     {
-        foreach (var known in _known)
-            if (known.Set is { IsKnownByDigest: true } && known.Digest == digest) return true;
-        return false;
+        if (_formerQuorum is null) return null;
+        // Sloppy updates stay available.
+        if (IsBeforeUpdate && Quorum.Needed.Primaries == 0) return null;
+        // A new primary may still be empty, so "not found" always needs a former one.
+        return Quorum.ShortfallOf(_formerQuorum, min: Merged.IsEmpty ? 1 : 0);
     }
+
+    private protected override Outcome Success() => new Outcome.Found(Merged, Quorum.AckCount)
+    {
+        IsSurelyAbsent = _absence.IsMet(in Quorum, Merged, Replicas),
+    };
+
+    private protected override Outcome NotMet(string when)
+    {
+        var suffix = when;
+        if (!Abstainers.IsEmpty)
+            suffix += $"; refilling the partition or unable to read the key: {string.Join(", ", Abstainers)}";
+        if (Quorum.Verdict == Verdict.Met)
+        {
+            if (AwaitsTaker) return OneResponseShort($"only primaries that refuse writes answered{suffix}");
+            if (AwaitsPossibleHolder)
+                return OneResponseShort($"a primary that may hold the key did not answer{suffix}");
+            if (FormerShortfall() is var (needed, had))
+            {
+                var reason = $"N is changing, and {had} of the {needed} former primaries needed answered";
+                return new Outcome.NotMet(reason + suffix, needed, had);
+            }
+        }
+        if (_emptyHanded.Rejected > 0)
+            suffix += $"; fallbacks that hold nothing do not count, and {_emptyHanded.Rejected} answered";
+        return new Outcome.NotMet(Quorum.Shortfall() + suffix, Quorum.Needed.Answers, Quorum.AckCount);
+    }
+
+    private Outcome.NotMet OneResponseShort(string reason) => new(reason, Quorum.AckCount + 1, Quorum.AckCount);
+
+    /// <summary>The updates in <see cref="Merged"/> that too few primaries are known to hold.</summary>
+    internal ImmutableArray<UpdateLog.Entry> Unsettled =>
+        Merged.Updates.IsEmpty ? [] : UnsettledUpdates.Of(Merged, dot => PrimariesWith(dot) >= _settling);
 
     private int PrimariesWith(Dot dot)
     {
         var count = 0;
-        foreach (var known in _known)
-        {
-            var holds = Participants[known.Place].IsPrimary && !Quorum.IsObserver(known.Place);
-            foreach (var same in _known)
-            {
-                if (!holds || same.Digest != known.Digest || same.Set?.Clock.Covers(dot) != true) continue;
-                count++;
-                break;
-            }
-        }
+        foreach (var (place, digest, _) in _responses)
+            if (IsCurrentPrimary(place) && _responses.Covers(digest, dot)) count++;
         return count;
     }
 
-    private void Know(Known known)
+    // 5. Repair (section 5 of the paper). Coordination.Settle calls Finish when no participant is pending.
+
+    // Fallbacks are not repaired: they keep a set only until they can hand it over.
+    private protected override void Finish(List<Effect> effects)
     {
-        for (var i = 0; i < _known.Count; i++)
+        if (Merged.IsEmpty) return;
+        var mergedDigest = _responses.DigestOf(_key, Merged);
+        foreach (var response in _responses)
         {
-            if (_known[i].Place != known.Place) continue;
-            _known[i] = known;
-            return;
+            if (Lags(response, mergedDigest) && IsCurrentPrimary(response.Place))
+                effects.Add(new Effect.Repair(response.Place));
         }
-        _known.Add(known);
     }
 
-    private bool IsAskedWhole(int place) => (_askedWhole & Bit(place)) != 0;
+    /// <summary>
+    /// Ends an answered get without repairs. A write of the key has overtaken it, so what replicas hold now does not
+    /// show what they had missed.
+    /// </summary>
+    public void Overtaken(List<Effect> effects)
+    {
+        if (!IsOver) End(effects);
+    }
 
-    private static ulong Bit(int place) => 1UL << place;
+    /// <summary>The primaries, former and incoming ones too, that responded with all of <see cref="Merged"/>.</summary>
+    internal HashSet<NodeId> HoldersOfMerged()
+    {
+        var mergedDigest = _responses.DigestOf(_key, Merged);
+        var holders = new HashSet<NodeId>();
+        foreach (var response in _responses)
+        {
+            var participant = Participants[response.Place];
+            if (participant.IsPrimary && Quorum.HasAcked(response.Place) && !Lags(response, mergedDigest))
+                holders.Add(participant.Node);
+        }
+        return holders;
+    }
 
-    /// <param name="Set">Null: only the digest is in hand.</param>
-    private readonly record struct Known(int Place, ulong Digest, VersionSet? Set);
+    private bool Lags(Response response, ulong mergedDigest) =>
+        response.Digest != mergedDigest || (response.Set is { } set && Merged.Revives(set));
+
+    // Observers are primaries too, but of the former N or of the next ring.
+    private bool IsCurrentPrimary(int place) => Participants[place].IsPrimary && !Quorum.IsObserver(place);
 }
