@@ -38,7 +38,7 @@ public sealed record SimulationRun(int Seed, IReadOnlyList<string> Faults)
     /// <summary>Nodes that loaded the hash trees they had saved at a stop.</summary>
     public int LoadedTrees { get; init; }
 
-    /// <summary>What the faults met: <see cref="Simulation.Tests.Meetings"/>.</summary>
+    /// <summary>What the faults met: <see cref="Harness.Meetings"/>.</summary>
     public IReadOnlyDictionary<string, int> Meetings { get; init; } = new Dictionary<string, int>();
 
     /// <inheritdoc cref="Coverage"/>

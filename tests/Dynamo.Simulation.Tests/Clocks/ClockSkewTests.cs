@@ -4,7 +4,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Clocks;
 
 /// <summary>A node whose wall clock is an hour ahead, and blind puts to a last-write-wins bucket: an acknowledged put never loses to an older one.</summary>
 public sealed class ClockSkewTests : IDisposable

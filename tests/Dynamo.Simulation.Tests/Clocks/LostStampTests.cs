@@ -3,7 +3,7 @@ using Dynamo.Core.Buckets;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Clocks;
 
 /// <summary>
 /// Nodes n1 and n2 take a last-write-wins put under a clock that is ahead. Then n2 loses its disk, and n2 and n3 are the

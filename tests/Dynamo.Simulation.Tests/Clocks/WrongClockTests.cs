@@ -3,7 +3,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Clocks;
 
 /// <summary>One of three clocks is an hour off. Its node coordinates some keys and is a replica of the rest.</summary>
 [Trait("Kind", "Seeded")]

@@ -5,7 +5,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Commands;
 
 /// <summary>Three nodes and a spare, prepared for one of the commands that change the cluster state.</summary>
 internal sealed class CommandStage

@@ -7,7 +7,7 @@ using Dynamo.Core.Patches;
 using Dynamo.Simulation.Tests.Linearizable;
 using Dynamo.Simulation.Tests.Links;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Commands;
 
 /// <summary>A deployment may repeat its set-up commands while a node is down.</summary>
 public sealed class RepeatedCommandTests

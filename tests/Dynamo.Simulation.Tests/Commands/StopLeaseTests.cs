@@ -2,7 +2,7 @@ using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Commands;
 
 public sealed class StopLeaseTests
 {

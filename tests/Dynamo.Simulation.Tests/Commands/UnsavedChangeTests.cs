@@ -1,6 +1,6 @@
 using Dynamo.Client;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Commands;
 
 /// <summary>Every command that changes the cluster state succeeds once no crash can undo its change, and only then.</summary>
 public sealed class UnsavedChangeTests

@@ -3,7 +3,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Deletes;
 
 /// <summary>An expired value becomes a tombstone, and is then reaped.</summary>
 public sealed class ExpiryTests

@@ -5,7 +5,7 @@ using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.Links;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Deletes;
 
 /// <summary>Stores come back that have missed the reaping of a deleted key, and stores that only look like them.</summary>
 public sealed class OldStoreTests

@@ -1,6 +1,6 @@
 using Xunit.Abstractions;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Deletes;
 
 /// <summary>Tombstones are reaped during faults.</summary>
 [Trait("Level", "Soak")]

@@ -3,7 +3,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Deletes;
 
 /// <summary>A disk takes longer for a write than a tombstone's grace, while its node answers everything else.</summary>
 public sealed class StalledDiskTests

@@ -7,7 +7,7 @@ using static Dynamo.Simulation.Tests.Feeds.FeedStage;
 
 namespace Dynamo.Simulation.Tests.Feeds;
 
-/// <summary>Like <see cref="RuleTests"/>: the consumer is right with each rule, and silently wrong without it.</summary>
+/// <summary>Like <see cref="Mutations.RuleTests"/>: the consumer is right with each rule, and silently wrong without it.</summary>
 public sealed class FeedRuleTests
 {
     private static readonly VersionSet V = Value("v", store: 1);

@@ -2,7 +2,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Wire;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Founders;
 
 /// <summary>The feature level of clusters whose founders hold it.</summary>
 public sealed class HeldFoundingTests

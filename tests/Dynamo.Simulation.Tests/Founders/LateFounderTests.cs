@@ -2,7 +2,7 @@ using Dynamo.Client;
 using Dynamo.Core.Buckets;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Founders;
 
 public sealed class LateFounderTests
 {

@@ -5,7 +5,7 @@ using Dynamo.Core.Replicas;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Founders;
 
 public sealed class UninformedFounderTests
 {

@@ -1,10 +1,9 @@
 using Akka.Actor;
 using Dynamo.Protocol;
-using Dynamo.Simulation.Tests.Gossip;
 using Dynamo.Simulation.Tests.World;
 using Xunit.Abstractions;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Gossip;
 
 /// <summary>
 /// A node dials another that is away. The other comes back in a new incarnation and dials first; the first dial then succeeds after all. It belongs to

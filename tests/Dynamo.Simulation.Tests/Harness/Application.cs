@@ -3,7 +3,7 @@ using Dynamo.Simulation.Tests.Swarm;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>The user of one feature, which runs beside the workers and judges what it is told.</summary>
 /// <param name="RunAsync">Ends with the workload.</param>

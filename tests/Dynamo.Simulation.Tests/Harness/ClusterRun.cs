@@ -1,13 +1,14 @@
 using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.Backups;
 using Dynamo.Simulation.Tests.Disasters;
+using Dynamo.Simulation.Tests.Journals;
 using Dynamo.Simulation.Tests.Links;
 using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.Swarm;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>
 /// One run of the workload on one or more sites, with the applications and operators that its scenario has: set-up,

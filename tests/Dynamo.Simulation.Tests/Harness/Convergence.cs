@@ -9,7 +9,7 @@ using Dynamo.Core.Versioning;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>Inspects the stores of a healed cluster.</summary>
 /// <param name="reaps">All tombstones must be gone.</param>

@@ -1,7 +1,7 @@
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>Ends a mutant's run as soon as it has broken <see cref="Scenario.Sought"/>.</summary>
 public static class FirstViolation

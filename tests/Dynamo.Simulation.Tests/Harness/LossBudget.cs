@@ -4,7 +4,7 @@ using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>
 /// A write is promised to survive the loss of W - 1 copies. So that many nodes may lose data, and as many again whenever

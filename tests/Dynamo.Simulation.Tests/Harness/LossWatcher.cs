@@ -2,7 +2,7 @@ using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>Records each store that loses writes, and when the hints that existed then have been delivered.</summary>
 internal sealed class LossWatcher(SimCluster cluster, History history, Site? site)

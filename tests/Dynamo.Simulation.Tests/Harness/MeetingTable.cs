@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>Fault coverage: how often each fault struck a node during each kind of work, over many runs.</summary>
 public static class MeetingTable

@@ -2,7 +2,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>What may go on at a node when a fault strikes it.</summary>
 public enum Work

@@ -1,6 +1,6 @@
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>
 /// A snapshot of one node's disk, taken early in the chaos and put back without a mark once all tombstones are reaped.

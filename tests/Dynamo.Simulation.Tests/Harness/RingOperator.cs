@@ -7,7 +7,7 @@ using Dynamo.Simulation.Tests.Swarm;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>
 /// An administrator that at random times starts a spare node and joins it, lets nodes leave, replaces or removes them,

@@ -2,7 +2,7 @@ using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>Records ring changes that no operator made: nodes commit a plan themselves when an N outgrows the ring.</summary>
 public sealed class RingWatcher(SimCluster cluster, History history)

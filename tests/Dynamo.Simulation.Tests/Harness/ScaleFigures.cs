@@ -4,7 +4,7 @@ using Dynamo.Core.Tombstones;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>For docs/internals/measurements.md: counts the messages and payload bytes that the real actors exchange, by cluster size.</summary>
 internal sealed class ScaleFigures

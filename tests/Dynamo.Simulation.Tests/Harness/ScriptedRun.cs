@@ -7,7 +7,7 @@ using Dynamo.Simulation.Tests.Feeds;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>A cluster with a history for the checker, in which a test makes every request and every fault.</summary>
 internal sealed class ScriptedRun : IDisposable

@@ -4,7 +4,7 @@ using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>The configuration of a run's cluster.</summary>
 /// <param name="Partitions">dynamo.ring.partitions</param>

@@ -3,7 +3,7 @@ using Dynamo.Core.Buckets;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>One data centre of a <see cref="ClusterRun"/>: its cluster, workers, ring operators and faults.</summary>
 internal sealed class SimSite

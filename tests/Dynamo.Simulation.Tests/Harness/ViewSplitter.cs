@@ -2,7 +2,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>
 /// Cuts the nodes that know a partition has moved off from the others, at a moment when each side has a majority of

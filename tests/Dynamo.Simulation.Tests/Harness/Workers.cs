@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Harness;
 
 /// <summary>
 /// Processes of this program that run seeds for another one: each line of input names a run, each line of output is its result. They end with

@@ -1,7 +1,6 @@
-using Dynamo.Simulation.Tests.Journals;
 using Dynamo.Simulation.Tests.Swarm;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Journals;
 
 /// <summary>Gives a run its <see cref="JournalUsers"/>.</summary>
 internal static class JournalApplication

@@ -14,7 +14,7 @@ using Dynamo.Simulation.Tests.Links;
 using Dynamo.Tests.Checker;
 using static Dynamo.Simulation.Tests.Feeds.FeedStage;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Known;
 
 /// <summary>Courses that the seeds do not reach.</summary>
 public sealed class RareCourseTests

@@ -12,7 +12,7 @@ using Dynamo.Storage.Backend;
 using Dynamo.Storage.Store;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Known;
 
 /// <summary>
 /// Courses of events in which seeds once found a defect. Each asserts that it has reached its case. Defects of a pure

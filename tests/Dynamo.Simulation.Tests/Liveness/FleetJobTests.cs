@@ -6,7 +6,7 @@ using Dynamo.Core.Planning;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Liveness;
 
 /// <summary>Jobs beside nodes that are down, in courses that the scenario "fleet" does not take.</summary>
 public sealed class FleetJobTests

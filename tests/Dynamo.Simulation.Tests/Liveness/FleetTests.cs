@@ -4,7 +4,7 @@ using Dynamo.Client.Documents;
 using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Liveness;
 
 /// <summary>Commands whose time must not grow with the partitions, or with the nodes that are down.</summary>
 [Trait("Level", "Soak")]

@@ -3,6 +3,7 @@ using Dynamo.Core.Linearizable;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.Linearizable;
+using Dynamo.Simulation.Tests.Mutations;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 using static Dynamo.Simulation.Tests.Linearizable.LinearizableStage;

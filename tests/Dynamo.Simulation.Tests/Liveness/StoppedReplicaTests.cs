@@ -10,6 +10,7 @@ using Dynamo.Core.Gossip;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
+using Dynamo.Simulation.Tests.Mutations;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 

@@ -2,10 +2,11 @@ using Dynamo.Client;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Simulation.Tests.Known;
+using Dynamo.Simulation.Tests.Mutations;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Members;
 
 /// <summary>No change of members hides data.</summary>
 public sealed class MemberChangeTests

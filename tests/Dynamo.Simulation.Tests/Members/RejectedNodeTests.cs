@@ -1,7 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Members;
 
 public sealed class RejectedNodeTests
 {

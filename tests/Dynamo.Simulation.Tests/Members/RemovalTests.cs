@@ -9,7 +9,7 @@ using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.World;
 using Xunit.Abstractions;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Members;
 
 /// <summary>
 /// Nodes that are removed while they are away, and a bucket whose N goes up and down, step by step: random runs rarely get there.

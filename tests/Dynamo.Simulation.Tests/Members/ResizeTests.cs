@@ -6,7 +6,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Members;
 
 /// <summary>Keys stay readable while their primaries change. Anti-entropy is too slow to hide a miss.</summary>
 public sealed class ResizeTests

@@ -1,6 +1,6 @@
 using Xunit.Abstractions;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Members;
 
 /// <summary>Nodes join, leave and are replaced during faults.</summary>
 [Trait("Level", "Soak")]

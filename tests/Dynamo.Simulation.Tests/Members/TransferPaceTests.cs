@@ -2,7 +2,7 @@ using Dynamo.Client;
 using Dynamo.Core.Membership;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Members;
 
 /// <summary>A fourth node joins while there are requests, and then the others hand off what it has taken over.</summary>
 [Trait("Level", "Soak")]

@@ -9,7 +9,7 @@ using Dynamo.Simulation.Tests.Backups;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Mutations;
 
 /// <summary>Changes of a bucket that seeds rarely reach, judged by the checker with and without a mutation.</summary>
 public sealed class BucketRuleTests

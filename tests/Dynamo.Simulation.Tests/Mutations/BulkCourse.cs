@@ -2,7 +2,7 @@ using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Mutations;
 
 internal static class BulkCourse
 {

@@ -12,7 +12,7 @@ using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Mutations;
 
 /// <summary>Scripts for the mutations that random runs rarely catch. Each returns what the checker has found.</summary>
 internal static class Courses

@@ -2,7 +2,7 @@ using Dynamo.Client;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Mutations;
 
 /// <summary>One party asks for more than the slow disks can store, and a quiet one makes a put at a time.</summary>
 internal static class FloodCourses

@@ -3,7 +3,7 @@ using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Mutations;
 
 /// <summary>Scripts in which joining nodes serve their partitions before the founders have heard of that.</summary>
 internal static class MoveCourses

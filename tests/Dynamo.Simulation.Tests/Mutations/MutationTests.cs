@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Dynamo.Tests.Checker;
 using Xunit.Abstractions;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Mutations;
 
 /// <summary>
 /// Breaks the product on purpose: the named rule must catch each mutation. More mutations need a scripted course

@@ -3,7 +3,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Mutations;
 
 /// <summary>Scripts in which dead nodes of a ring of three are replaced by spares.</summary>
 internal static class RemovalCourses

@@ -5,7 +5,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Mutations;
 
 /// <summary>
 /// Rules that only a rare course of events depends on, step by step: with the rule nothing is lost or missed, and with the rule broken on purpose something is.

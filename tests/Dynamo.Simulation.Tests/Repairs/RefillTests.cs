@@ -2,7 +2,7 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Repairs;
 
 /// <summary>Nodes of a cluster of three lose their disks after all three have acknowledged a key.</summary>
 public sealed class RefillTests

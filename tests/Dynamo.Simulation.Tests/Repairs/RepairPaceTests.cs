@@ -1,7 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Repairs;
 
 /// <summary>A node has missed many writes, and anti-entropy brings them back.</summary>
 [Trait("Level", "Soak")]

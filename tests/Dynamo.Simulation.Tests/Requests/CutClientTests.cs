@@ -2,7 +2,7 @@ using Dynamo.Client;
 using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Requests;
 
 /// <summary>A client that the network cuts from some of the nodes, silently, while the nodes reach each other.</summary>
 public sealed class CutClientTests

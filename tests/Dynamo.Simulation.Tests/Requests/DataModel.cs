@@ -1,7 +1,7 @@
 using Dynamo.Client.DataTypes;
 using Dynamo.Core.DataTypes;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Requests;
 
 /// <summary>The sequential specification of a data type: plain variables, without dots or merges.</summary>
 internal sealed class DataModel(DataKind kind)

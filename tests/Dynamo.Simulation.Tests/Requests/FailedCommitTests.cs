@@ -3,7 +3,7 @@ using Dynamo.Client;
 using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Requests;
 
 /// <summary>A coordinator's commit fails after the other replicas have its dot. Then the coordinator writes again.</summary>
 public sealed class FailedCommitTests

@@ -7,7 +7,7 @@ using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Requests;
 
 /// <summary>Two nodes apply one resent update. The later twin must undo neither a delete nor an expiry.</summary>
 public sealed class LateTwinTests

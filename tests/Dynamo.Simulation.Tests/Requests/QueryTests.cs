@@ -13,7 +13,7 @@ using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Requests;
 
 /// <summary>
 /// Faults that other stores have had in range queries, each in both directions. Anti-entropy is stalled, so replicas stay

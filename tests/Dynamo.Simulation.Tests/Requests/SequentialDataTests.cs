@@ -3,7 +3,7 @@ using Dynamo.Client.DataTypes;
 using Dynamo.Core.DataTypes;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Requests;
 
 /// <summary>
 /// One client updates and deletes values of all types while one node after the other is down and returns stale.

@@ -5,7 +5,7 @@ using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Requests;
 
 /// <summary>One node is slow or stutters, under an open loop of requests for keys whose first replica it is.</summary>
 [Trait("Level", "Soak")]

@@ -3,7 +3,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Requests;
 
 /// <summary>A replica's disk stalls while the coordinator restarts, so its replies reach the next process.</summary>
 [Trait("Kind", "Seeded")]

@@ -3,7 +3,7 @@ using Dynamo.Client.DataTypes;
 using Dynamo.Core.Buckets;
 using static Dynamo.Simulation.Tests.Linearizable.LinearizableStage;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Requests;
 
 /// <summary>Only syncs take long here, so a lone write's virtual time counts the syncs that it waits for.</summary>
 public sealed class SyncCountTests

@@ -1,7 +1,7 @@
 using Dynamo.Tests.Checker;
 using Xunit.Abstractions;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Scenarios;
 
 /// <summary>Real actors of whole clusters under virtual time and a seed, with all kinds of faults.</summary>
 [Trait("Level", "Soak")]

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Scenarios;
 
 /// <summary>A seed always gives the same run: the same events in one process, in another, and whatever else runs meanwhile.</summary>
 public sealed class ReplayTests

@@ -1,7 +1,8 @@
+using Dynamo.Simulation.Tests.Mutations;
 using Dynamo.Tests.Checker;
 using Xunit.Abstractions;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.Scenarios;
 
 /// <summary>Every scenario, without mutations.</summary>
 public sealed class ScenarioTests(ITestOutputHelper output) : Judging(output)

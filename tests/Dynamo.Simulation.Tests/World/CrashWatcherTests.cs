@@ -1,8 +1,7 @@
 using Akka.Actor;
 using Dynamo.Protocol;
-using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.World;
 
 public sealed class CrashWatcherTests
 {

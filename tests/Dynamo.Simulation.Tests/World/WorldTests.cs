@@ -4,9 +4,8 @@ using Akka.Dispatch;
 using Akka.Remote;
 using Akka.Util;
 using Dynamo.Protocol;
-using Dynamo.Simulation.Tests.World;
 
-namespace Dynamo.Simulation.Tests;
+namespace Dynamo.Simulation.Tests.World;
 
 /// <summary>
 /// The world controls everything that Akka.NET does by itself: its threads, its clocks, its random source. Where the world uses non-public members, a new
