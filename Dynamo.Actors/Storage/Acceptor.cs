@@ -56,12 +56,13 @@ internal sealed class Acceptor(NodeId self, IStorageEngine engine, IActorRef rep
     {
         var request = new ReadBatch(ImmutableArray.CreateRange(batch.Steps, step => new ReadItem(step.Key, null, false)));
         engine.NoteReads(request.Items.Length);
-        if (reads.AnswerFromMemory(request) is { } cached)
+        var begun = reads.BeginInMemory(request);
+        if (begun.IsComplete)
         {
-            replica.Tell(new Performed(sender, batch, VotesOn(batch, cached), []));
+            replica.Tell(new Performed(sender, batch, VotesOn(batch, reads.ResponseTo(begun)), []));
             return;
         }
-        nextReader().Ask<ReadAnswers>(request, timeout).PipeTo(
+        nextReader().Ask<ReadAnswers>(begun, timeout).PipeTo(
             replica,
             success: response => new Performed(sender, batch, VotesOn(batch, response), []),
             failure: _ => new Performed(sender, batch, [.. Votes.Abstaining(batch).All], []));

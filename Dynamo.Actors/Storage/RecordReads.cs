@@ -9,6 +9,19 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Storage;
 
+/// <summary>A batch of reads, of which the first ones are answered.</summary>
+/// <param name="Room">What those answers have left.</param>
+/// <param name="Gaps">The store's gaps before the first read.</param>
+internal sealed record BegunReads(ReadBatch Batch, ImmutableArray<ReadAnswer> Answers, ByteBudget Room, StoreGaps Gaps)
+{
+    public bool IsComplete => Answers.Length == Batch.Items.Length;
+
+    public ReadOnlySpan<ReadItem> Rest => Batch.Items.AsSpan()[Answers.Length..];
+
+    public KeyRead[] KeysLeft() =>
+        [.. Batch.Items.Skip(Answers.Length).Select(item => new KeyRead(new RecordKey(item.Key, item.HintFor), item.DigestOnly))];
+}
+
 /// <summary>Answers batches of reads from a store.</summary>
 /// <param name="answerBytes">See <see cref="StorageReplica.Props"/>.</param>
 /// <param name="isWitness">The answers count in quorums, so a read within a gap of the store fails.</param>
@@ -20,33 +33,35 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
     // In an answer, with its marks.
     private const int DigestBytes = 10;
 
-    public static KeyRead[] KeysOf(ReadBatch reads) =>
-        [.. reads.Items.Select(item => new KeyRead(new RecordKey(item.Key, item.HintFor), item.DigestOnly))];
+    /// <summary>Begins a batch without any read.</summary>
+    public BegunReads Begin(ReadBatch reads) => new(reads, [], RoomFor(reads), engine.Gaps);
 
-    /// <returns>Null: some of the records are not in memory.</returns>
-    public ReadAnswers? AnswerFromMemory(ReadBatch reads)
+    /// <summary>Answers the reads up to the first whose record is not in memory.</summary>
+    public BegunReads BeginInMemory(ReadBatch reads)
     {
         var answers = ImmutableArray.CreateBuilder<ReadAnswer>(reads.Items.Length);
         var (room, gaps) = (RoomFor(reads), engine.Gaps);
-        for (var i = 0; i < reads.Items.Length; i++)
+        foreach (var item in reads.Items)
         {
-            var item = reads.Items[i];
             var key = new RecordKey(item.Key, item.HintFor);
             var found = item.DigestOnly ? DigestOf(engine.FindDigest(key)) : SetOf(item, engine.Find(key), ref room);
-            if (found is not { } answer) return null;
+            if (found is not { } answer) break;
             answers.Add(answer);
-        }
-        foreach (var item in reads.Items)
             if (item.Trace is not null) NodeTraces.Apply(item.Trace, "read", self)?.Dispose();
-        return OutsideGaps(reads, answers, gaps);
+        }
+        return new BegunReads(reads, answers.DrainToImmutable(), room, gaps);
     }
 
-    /// <summary>Waits for the disk if need be.</summary>
-    public ReadAnswers Answer(ReadBatch reads, DamagedRecords damaged)
+    /// <summary>The response to a batch that <see cref="BegunReads.IsComplete"/>.</summary>
+    public ReadAnswers ResponseTo(BegunReads reads) => OutsideGaps(reads, reads.Answers);
+
+    /// <summary>Answers the rest of a batch, and waits for the disk if need be.</summary>
+    public ReadAnswers Finish(BegunReads reads, DamagedRecords damaged)
     {
-        var answers = ImmutableArray.CreateBuilder<ReadAnswer>(reads.Items.Length);
-        var (room, gaps, largest) = (RoomFor(reads), engine.Gaps, 0L);
-        foreach (var item in reads.Items)
+        var answers = ImmutableArray.CreateBuilder<ReadAnswer>(reads.Batch.Items.Length);
+        answers.AddRange(reads.Answers);
+        var (room, largest) = (reads.Room, 0L);
+        foreach (var item in reads.Rest)
         {
             using var span = NodeTraces.Apply(item.Trace, "read", self);
             var key = new RecordKey(item.Key, item.HintFor);
@@ -57,18 +72,18 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
             largest = Math.Max(largest, answer?.Set?.Bytes ?? 0);
             answers.Add(answer ?? ReadAnswer.Failed);
         }
-        return OutsideGaps(reads, answers, gaps);
+        return OutsideGaps(reads, answers.MoveToImmutable());
     }
 
     // A gap may have closed or opened during the reads.
-    private ReadAnswers OutsideGaps(ReadBatch reads, ImmutableArray<ReadAnswer>.Builder answers, StoreGaps before)
+    private ReadAnswers OutsideGaps(BegunReads reads, ImmutableArray<ReadAnswer> answers)
     {
-        var after = engine.Gaps;
-        for (var i = 0; isWitness && !(before.IsEmpty && after.IsEmpty) && i < answers.Count; i++)
-            if (reads.Items[i] is { HintFor: null, Key.Token: var token }
-                && !(Completeness.Counts(before, token) && Completeness.Counts(after, token)))
-                answers[i] = ReadAnswer.Failed;
-        return new ReadAnswers(answers.MoveToImmutable());
+        var (before, after) = (reads.Gaps, engine.Gaps);
+        if (!isWitness || (before.IsEmpty && after.IsEmpty)) return new ReadAnswers(answers);
+        return new ReadAnswers([.. reads.Batch.Items.Zip(answers, (item, answer) => Counts(item) ? answer : ReadAnswer.Failed)]);
+
+        bool Counts(ReadItem item) => item.HintFor is not null
+            || (Completeness.Counts(before, item.Key.Token) && Completeness.Counts(after, item.Key.Token));
     }
 
     // The asker reads a record that does not fit again, and no cache holds a large one meanwhile.

@@ -15,7 +15,7 @@ namespace Dynamo.Actors.Storage;
 internal sealed record ExplainHere(StorageKey Key, (long AgoMs, WriteCause Cause) Repair);
 
 /// <summary>A read, listing or query whose response must say that the store refuses writes.</summary>
-internal sealed record WhileRefusing(IWireMessage Request);
+internal sealed record WhileRefusing(object Request);
 
 /// <summary>A reason to keep a tombstone.</summary>
 /// <param name="Applies">Takes the digest of this node's record: 0 without one, and null if it is unreadable.</param>
@@ -60,7 +60,9 @@ internal sealed class ReplicaReader : UntypedActor
         switch (message)
         {
             case StoreRequest request when _fence.Blocks(request, Sender): break;
-            case ReadBatch reads: Sender.Tell(_reads.Answer(reads, _damaged)); break;
+            case BegunReads reads when _fence.Blocks(reads.Batch, Sender): break;
+            case ReadBatch reads: Sender.Tell(_reads.Finish(_reads.Begin(reads), _damaged)); break;
+            case BegunReads reads: Sender.Tell(_reads.Finish(reads, _damaged)); break;
             case SliceRequest asked: Sender.Tell(SliceOf(asked)); break;
             case KeyStatesRequest asked: Sender.Tell(StatesOf(asked)); break;
             case FindForeignRecords asked: Sender.Tell(ForeignRecords.Find(_engine, _hintsUnderWay, asked.Owners)); break;
@@ -70,7 +72,7 @@ internal sealed class ReplicaReader : UntypedActor
             case WhileRefusing(KeysRequest asked): List(asked, refusesWrites: true); break;
             case ItemsRequest asked: Query(asked, refusesWrites: false); break;
             case WhileRefusing(ItemsRequest asked): Query(asked, refusesWrites: true); break;
-            case WhileRefusing(ReadBatch reads): Sender.Tell(_reads.Answer(reads, _damaged) with { RefusesWrites = true }); break;
+            case WhileRefusing(BegunReads reads): Sender.Tell(_reads.Finish(reads, _damaged) with { RefusesWrites = true }); break;
             // A failed commit may come back when the store reopens, so a failed store cannot prove that a bucket is empty.
             case HeldKeysRequest { Purpose: HeldKeysPurpose.ProveEmpty } when _engine.Failure is { } failure:
                 Sender.Tell(new AdminRefused($"the store of node {_self} has failed: {failure}"));

@@ -114,13 +114,15 @@ internal sealed class StorageReplica : UntypedActor
         _engine.NoteReads(reads.Items.Length);
         // On a slow disk, cached reads would wait behind the preloads of others.
         var isBehind = _sharesCachedReads && !_engine.HasSlowReads && Context.MessagesWaiting() >= MaxBacklog;
-        if (!isBehind && _reads.AnswerFromMemory(reads) is { } answers)
+        var begun = isBehind ? _reads.Begin(reads) : _reads.BeginInMemory(reads);
+        if (begun.IsComplete)
         {
+            var answers = _reads.ResponseTo(begun);
             Sender.Tell(TellsRefusal ? answers with { RefusesWrites = true } : answers);
             return;
         }
-        var (reader, sender, request) = (NextReader(), Sender, TellsRefusal ? new WhileRefusing(reads) : (object)reads);
-        if (_engine.HasSlowReads) _engine.StartPreload(RecordReads.KeysOf(reads), () => reader.Tell(request, sender));
+        var (reader, sender, request) = (NextReader(), Sender, TellsRefusal ? new WhileRefusing(begun) : (object)begun);
+        if (_engine.HasSlowReads) _engine.StartPreload(begun.KeysLeft(), () => reader.Tell(request, sender));
         else reader.Tell(request, sender);
     }
 

@@ -27,7 +27,7 @@ public sealed class BusyReplicaTests : Akka.TestKit.Xunit2.TestKit
         for (var i = 0; i < Batches; i++) replica.Tell(new ReadBatch([new ReadItem(StorageKey.Of("k"), null, false)]), TestActor);
         replica.Resume();
 
-        Assert.All(reader.ReceiveN(forwarded, Given.Long), message => Assert.IsType<ReadBatch>(message));
+        Assert.All(reader.ReceiveN(forwarded, Given.Long), message => Assert.IsType<BegunReads>(message));
         Assert.All(ReceiveN(Batches - forwarded, Given.Long), message => Assert.IsType<ReadAnswers>(message));
     }
 }
