@@ -3,6 +3,13 @@ using System.Runtime.InteropServices;
 
 namespace Dynamo.Cli.Bench;
 
+internal enum Distribution
+{
+    Uniform,
+    Zipfian,
+    Latest,
+}
+
 /// <summary>Chooses the keys of one of the users, as numbers from 0 in the order in which the keys were written.</summary>
 /// <param name="user">The user's number, from 0.</param>
 internal sealed class KeyChooser(Distribution distribution, int user, int users)

@@ -10,13 +10,6 @@ internal enum Operation
     ReadModifyWrite,
 }
 
-internal enum Distribution
-{
-    Uniform,
-    Zipfian,
-    Latest,
-}
-
 /// <summary>What the users do. Those of one letter are YCSB's core workloads; its E reads ranges of keys in order, which this store does not have.</summary>
 /// <param name="Reads">The share of reads, 0 to 1.</param>
 /// <param name="Write">What the other operations are.</param>

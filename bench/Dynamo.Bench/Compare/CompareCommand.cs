@@ -38,7 +38,7 @@ internal static class CompareCommand
                 systems.Of(parsed), operations.Of(parsed),
                 List("--in-flight", parsed.GetValue(inFlight)!, InFlight),
                 parsed.GetValue(rounds), parsed.GetValue(seconds), parsed.GetValue(warmUp), parsed.GetValue(valueBytes),
-                parsed.GetValue(builds) is { } given ? Build.ParseAll(given) : Build.Default);
+                Build.ParseAll(parsed.GetValue(builds)));
             var outcome = await new Comparison(options, Console.Error).RunAsync(cancellation);
             await Console.Out.WriteLineAsync(parsed.GetValue(json) ? JsonSerializer.Serialize(outcome, Json) : Markdown.Of(outcome, options));
             return 0;

@@ -24,9 +24,11 @@ internal sealed record Build(string? Label, string Path)
 
     public static IReadOnlyList<Build> Default => [new Build(null, Beside)];
 
+    /// <param name="text">Null: the <see cref="Default"/>.</param>
     /// <exception cref="UsageException">There is no build at a path, or two builds have the same label.</exception>
-    public static IReadOnlyList<Build> ParseAll(string text)
+    public static IReadOnlyList<Build> ParseAll(string? text)
     {
+        if (text is null) return Default;
         var builds = CompareCommand.List("--dynamo", text, Parse);
         return builds.DistinctBy(build => build.Label).Count() == builds.Length
             ? builds : throw new UsageException($"--dynamo {text}: two builds have the same label");

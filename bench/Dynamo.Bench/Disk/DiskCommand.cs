@@ -21,7 +21,7 @@ internal static class DiskCommand
         };
         command.SetAction(async (parsed, cancellation) =>
         {
-            var wanted = parsed.GetValue(builds) is { } given ? Build.ParseAll(given) : Build.Default;
+            var wanted = Build.ParseAll(parsed.GetValue(builds));
             var data = new DataSet(parsed.GetValue(keys), ValueBytes: 1000);
             using var reads = new DiskReads();
             var systems = new List<LoadedSystem>();

@@ -43,7 +43,7 @@ internal static class LargeCommand
             {
                 IsIncompressible = parsed.GetValue(random),
             };
-            var wanted = (parsed.GetValue(builds) is { } given ? Build.ParseAll(given) : Build.Default)
+            var wanted = Build.ParseAll(parsed.GetValue(builds))
                 .Select(build => ("dynamo-durable", Build: build with { MemoryMiB = memoryMiB, Nodes = nodes }, data))
                     .ToList();
             var fewer = data with { Keys = Math.Min(data.Keys, parsed.GetValue(etcdKeys)) };

@@ -235,6 +235,14 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     public Task<Throughput> RunForAsync(TimeSpan time, Func<string, Task> operation) =>
         RunUntilAsync(Task.Delay(time, cancellation), operation);
 
+    /// <summary>As <see cref="RunForAsync"/>, on keys that are chosen like those of YCSB's Zipfian workloads.</summary>
+    public Task<Throughput> RunSkewedForAsync(TimeSpan time, Func<string, Task> operation)
+    {
+        var (end, chooser) = (Task.Delay(time, cancellation), new KeyChooser(Distribution.Zipfian, user: 0, users: 1));
+        return RunAsync(
+            InFlight, () => end.IsCompleted ? null : (int)chooser.Next(Random.Shared, Keys), key => operation(DataSet.KeyOf(key)));
+    }
+
     /// <summary>Measures the time and the CPU of a task that makes so many operations.</summary>
     public async Task<Throughput> TimeAsync(long operations, Func<Task> run)
     {

@@ -60,9 +60,10 @@ internal sealed class Contender : IAsyncDisposable
             var addresses = system.Nodes.Addresses;
             if (rival is not null)
                 return new(rival.Title, system, await rival.ConnectAsync([.. addresses.Select(int.Parse)]));
+            var product = $"AkkaDynamo {build.Label}".TrimEnd();
             if (name == Http)
-                return new("AkkaDynamo, HTTP", system, new HttpStoreClient(await HttpKeys.UrlsOfAsync(addresses)));
-            return new("AkkaDynamo, .NET client", system, new DynamoStoreClient(system.Dynamo));
+                return new($"{product}, HTTP", system, new HttpStoreClient(await HttpKeys.UrlsOfAsync(addresses)));
+            return new($"{product}, .NET client", system, new DynamoStoreClient(system.Dynamo));
         }
         catch
         {

@@ -23,17 +23,16 @@ internal static class RivalsCommand
         var rounds = CompareCommand.Number("--rounds", "Turns of 2 s in each phase.", 5, 1, 100);
         var warmUp = CompareCommand.Number("--warm-up", "Seconds of load on the product before any row.", 32, 0, 3600);
         var memory = CompareCommand.Number("--memory", "MiB per node of the product and PostgreSQL.", 512, 128, 1 << 20);
-        var folder = CompareCommand.OneBuild();
+        var folders = CompareCommand.Builds();
         var svg = new Option<string?>("--svg") { Description = "Also draw the rates into this file." };
         var command = new Command("rivals", "Measures the product beside PostgreSQL, Valkey and Garage.")
         {
-            systems.Option, rows.Option, keys, garageKeys, valueBytes, rounds, warmUp, memory, folder, svg,
+            systems.Option, rows.Option, keys, garageKeys, valueBytes, rounds, warmUp, memory, folders, svg,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
             var chosenRows = rows.Of(parsed);
-            var given = Build.Parse(parsed.GetRequiredValue(folder));
-            var build = given with { Label = null, MemoryMiB = parsed.GetValue(memory) };
+            var builds = BuildsOf(parsed.GetValue(folders), parsed.GetValue(memory));
             var chart = parsed.GetValue(svg);
             if (chart is not null) CheckChartPath(chart);
             var names = Installed(systems.Of(parsed));
@@ -43,7 +42,8 @@ internal static class RivalsCommand
             var contenders = new List<Contender>();
             try
             {
-                foreach (var name in names)
+                var columns = names.SelectMany(name => Rival.Find(name) is null ? builds : builds[..1], ValueTuple.Create);
+                foreach (var (name, build) in columns)
                 {
                     await Console.Error.WriteLineAsync($"{name}: starting, loading and warming up");
                     var own = Rival.Find(name) is Garage ? garageData : data;
@@ -60,6 +60,12 @@ internal static class RivalsCommand
             }
         });
         return command;
+    }
+
+    private static Build[] BuildsOf(string? folders, int memoryMiB)
+    {
+        var builds = Build.ParseAll(folders);
+        return [.. builds.Select(build => build with { Label = builds.Count > 1 ? build.Label : null, MemoryMiB = memoryMiB })];
     }
 
     private static void CheckChartPath(string path)

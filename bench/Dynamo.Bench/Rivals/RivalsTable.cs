@@ -23,6 +23,7 @@ internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int round
             if (row.IsLone) await MeasureLatencyAsync(row);
             else bars.AddRange(await MeasureRateAsync(row));
         }
+        _turns.Row("Peak RSS of a node, MiB", system => system.IsProduct ? $"{system.PeakBytesOfNodes.Max() >> 20:N0}" : "");
         _turns.Row("Requests that were retried", system => system.Retries);
         return bars;
     }
@@ -35,13 +36,21 @@ internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int round
         if (row.NeedsCache) await turns.EachAsync(system => _contenderOf[system].LoadSessionsAsync());
         // The warm-up.
         await turns.TakeAsync([0], (system, _) => RunTurnAsync(system));
+        if (row.FollowsImport) await ImportAsync(turns);
         var phases = await turns.RepeatAsync(RunTurnAsync, rounds);
         _turns.Row(row.Title, system => $"{phases.GetValueOrDefault(system)}");
         return measured.Select(c => new ChartBar(row.Title, c.Title, phases[c.System].PerSecond.Median));
 
-        Task<Throughput> RunTurnAsync(LoadedSystem system) =>
-            system.RunForAsync(Turns.Turn, key => row.Request(_contenderOf[system], key));
+        Task<Throughput> RunTurnAsync(LoadedSystem system) => row.IsSkewed
+            ? system.RunSkewedForAsync(Turns.Turn, key => row.Request(_contenderOf[system], key))
+            : system.RunForAsync(Turns.Turn, key => row.Request(_contenderOf[system], key));
     }
+
+    private Task ImportAsync(Turns turns) => turns.EachAsync(async system =>
+    {
+        await system.ForEachNumberAsync(0, system.Keys, _ => _contenderOf[system].InsertAsync());
+        await system.SettleAsync();
+    });
 
     private async Task MeasureLatencyAsync(RivalsRow row)
     {

@@ -34,7 +34,7 @@ internal static class TailCommand
                 events.Of(parsed), parsed.GetValue(keys), parsed.GetValue(rate), parsed.GetValue(seconds), parsed.GetValue(warmUp));
             var (program, plot) = (parsed.GetValue(etcd)!, Path.GetFullPath(parsed.GetValue(svg)!));
             var chosen = SystemsOf(parsed.GetValue(systems), program, isNamed: parsed.GetResult(etcd) is { Implicit: false });
-            var products = parsed.GetValue(builds) is { } named ? Build.ParseAll(named) : Build.Default;
+            var products = Build.ParseAll(parsed.GetValue(builds));
             Check(options, plot);
             if (!PrivateNetwork.IsEntered) return await PrivateNetwork.EnterAsync(cancellation);
             await PrivateNetwork.StartLoopbackAsync();

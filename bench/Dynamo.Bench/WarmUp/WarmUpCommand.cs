@@ -22,7 +22,7 @@ internal static class WarmUpCommand
         };
         command.SetAction(async (parsed, cancellation) =>
         {
-            var named = parsed.GetValue(builds) is { } given ? Build.ParseAll(given) : Build.Default;
+            var named = Build.ParseAll(parsed.GetValue(builds));
             Build[] wanted = [.. named.Select(build => build with { MemoryMiB = parsed.GetValue(memory) })];
             var chosen = loads.Of(parsed);
             var options = new CurveOptions(parsed.GetValue(seconds), parsed.GetValue(restart), parsed.GetValue(step));
