@@ -38,7 +38,8 @@ public static class StorageEngines
     internal static ReplicaStore OpenDurable(
         StorageSettings settings, StoreOptions options, Func<GroupCommit, ICommitDriver>? driver = null)
     {
-        var (disk, memory) = (settings.Sqlite, new MemoryBudget(settings.MemoryBytes));
+        var disk = settings.Sqlite;
+        var memory = settings.Memory with { MaxQueueBytes = disk.QueueBytes };
         var folder = new DataFolder(disk.DataDir, memory with { CompactionRate = settings.CompactionRate });
         options = options with
         {
@@ -49,9 +50,10 @@ public static class StorageEngines
             IsCopy = File.Exists(folder.CopyMark),
             Witness = new SharedMemoryWitness(folder, options.Owner),
             MaxCommit = (disk.CommitWrites, Math.Min(disk.CommitBytes, memory.CommitBytes)),
-            MaxQueue = (disk.QueueWrites, Math.Min(disk.QueueBytes, memory.QueueBytes)),
+            MaxQueue = (disk.QueueWrites, memory.QueueBytes),
             ReserveBytes = settings.ReserveBytes,
             CacheBytes = memory.RecordCacheBytes,
+            DigestCacheBytes = memory.DigestCacheBytes,
             ReadThreads = memory.ReadThreads,
         };
         var backend = DiskBackend.Open(folder, options);

@@ -12,7 +12,7 @@ public sealed record StorageSettings(string Engine, SqliteSettings Sqlite)
     public const long MinMemoryBytes = MemoryBudget.Min;
 
     /// <summary>The node's memory budget. By default as for dynamo.memory = auto.</summary>
-    public long MemoryBytes { get; init; } = MemoryBudget.Auto.Bytes;
+    public long MemoryBytes { get => Memory.Bytes; init => Memory = new MemoryBudget(value); }
 
     /// <summary>Null: dynamo.cluster.former-name is not set.</summary>
     public ClusterRename? Rename { get; init; }
@@ -25,4 +25,6 @@ public sealed record StorageSettings(string Engine, SqliteSettings Sqlite)
 
     /// <summary>A durable engine refuses a data directory without a store, unless it has the file start-empty.</summary>
     public bool RequiresStore { get; init; }
+
+    internal MemoryBudget Memory { get; private init; } = MemoryBudget.Auto;
 }

@@ -23,9 +23,6 @@ namespace Dynamo.Actors.Indexes;
 internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, BackgroundPace pace)
     : UntypedActor, IWithTimers
 {
-    // Of dynamo.memory, for all followers of the node together.
-    private const int MemoryDivisor = 32;
-
     private static readonly TimeSpan ReviewInterval = TimeSpan.FromSeconds(1);
 
     private readonly IndexGauges _gauges = new();
@@ -103,7 +100,7 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
         }
         var added = duties.Keys.Except(_kept.Select(index => index.Generation)).Select(index => Keep(index, duties[index])).ToArray();
         _kept.AddRange(added);
-        var memory = settings.Storage.MemoryBytes / MemoryDivisor / Math.Max(1, Declared.Count());
+        var memory = settings.Storage.Memory.IndexBytes / Math.Max(1, Declared.Count());
         foreach (var index in _kept) index.Assign(duties[index.Generation], memory);
         UseReports();
         foreach (var index in added) index.RunAsync().PipeTo(Self);

@@ -33,6 +33,10 @@ internal sealed class NodeGauges : IDisposable
             "dynamo.store.io_errors", () => engine.Disk.IoErrors, "{error}", "Reads, commits and compactions that the disk failed.");
         Show("dynamo.store.compaction_debt", "By", "Bytes left to compact.", () => engine.Disk.CompactionDebtBytes);
         Show("dynamo.store.garbage", "By", "Overwritten and deleted records in blob files, at most.", () => engine.Disk.GarbageBytes);
+        _meter.CreateObservableCounter(
+            "dynamo.store.cache_hits", () => engine.Disk.CacheHits, "{read}", "Reads of records that the record cache served.");
+        _meter.CreateObservableCounter(
+            "dynamo.store.cache_misses", () => engine.Disk.CacheMisses, "{read}", "Reads of records that it did not serve.");
         Show("dynamo.store.stalled", "{store}", "1 while writes wait for compaction.", () => engine.Disk.IsStalled ? 1 : 0);
         Show("dynamo.hints.held", "{hint}", "Hints stored for other nodes.", () => engine.Figures.Hints);
         Show("dynamo.hints.size", "By", "Size of the stored hints.", () => engine.Figures.HintBytes);

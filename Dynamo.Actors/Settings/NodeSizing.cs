@@ -1,3 +1,5 @@
+using Dynamo.Storage.Backend;
+
 namespace Dynamo.Actors.Settings;
 
 /// <summary>
@@ -31,7 +33,7 @@ internal sealed record NodeSizing(int Cpus, long MemoryBytes)
     public int StoreThreads => Readers + OtherStoreThreads;
 
     /// <summary>The memory for clients' requests and responses.</summary>
-    public long RequestBytes => MemoryBytes / 8;
+    public long RequestBytes => new MemoryBudget(MemoryBytes).RequestBytes;
 
     /// <summary>Grows with the coordinators, as far as the uncounted values fit <see cref="RequestBytes"/>.</summary>
     public int InFlight => (int)Math.Clamp(

@@ -64,6 +64,12 @@ public readonly record struct DiskStats(long UsedBytes, long FreeBytes, long Com
 
     /// <summary>An upper estimate of the overwritten and deleted records in blob files.</summary>
     internal long GarbageBytes { get; init; }
+
+    /// <summary>Reads of whole records that the record cache has served since the store was opened.</summary>
+    internal long CacheHits { get; init; }
+
+    /// <summary>Reads of whole records that went to the back end instead.</summary>
+    internal long CacheMisses { get; init; }
 }
 
 /// <param name="Reason">For the operator; null while there is enough room.</param>

@@ -1,6 +1,6 @@
 namespace Dynamo.Storage.Backend;
 
-/// <summary>Divides the memory of a node (dynamo.memory) among the store's caches and buffers.</summary>
+/// <summary>Divides the memory of a node (dynamo.memory) among its caches, buffers and requests.</summary>
 internal readonly record struct MemoryBudget(long Bytes)
 {
     public const long Min = 128 << 20;
@@ -8,10 +8,19 @@ internal readonly record struct MemoryBudget(long Bytes)
     // The runtime, the actor system and the hash trees.
     private const long Baseline = 96 << 20;
 
+    // The same under load, with the collector's youngest generation, the threads' stacks and the allocator's free lists.
+    private const long LoadedBaseline = 224 << 20;
+
     /// <summary>The runtime configuration of dynamo-host sets the switch.</summary>
-    public static MemoryBudget Auto => new(AppContext.TryGetSwitch("Dynamo.IsServer", out var isServer) && isServer
-        ? MachineMemory.Current.ForServer
-        : MachineMemory.Current.ForEmbedded);
+    public static MemoryBudget Auto => AppContext.TryGetSwitch("Dynamo.IsServer", out var isServer) && isServer
+        ? new(MachineMemory.Current.ForServer)
+        : new(MachineMemory.Current.ForEmbedded) { IsGuest = true };
+
+    /// <summary>The node runs in an application that has not chosen its budget, so the caches stay small.</summary>
+    public bool IsGuest { get; init; }
+
+    /// <summary>The setting dynamo.storage.queue-bytes.</summary>
+    public long MaxQueueBytes { get; init; } = long.MaxValue;
 
     /// <summary>The size of the store's file system. A small one gets small files, and so a small reserve.</summary>
     public long DiskBytes { get; init; } = long.MaxValue;
@@ -35,21 +44,36 @@ internal readonly record struct MemoryBudget(long Bytes)
     /// <summary>Disk space for the compactions that run beside the first. RocksDB keeps a quarter of its threads for flushes.</summary>
     public long ParallelReserveBytes => (BackgroundJobs - Math.Max(1, BackgroundJobs / 4) - 1) * CompactionBytes;
 
-    public long BlockCacheBytes => Spare / 8;
+    public long BlockCacheBytes => Spare / (IsGuest ? 8 : 12);
 
     /// <summary>Capped, because the write-ahead log grows with it and is replayed after a crash.</summary>
     public long WriteBufferBytes => Math.Min(Spare / 5, 3 * MaxFileBytes);
 
-    public int RecordCacheBytes => (int)Math.Min(Spare / 16, 1 << 30);
+    public long DigestCacheBytes => Spare / (IsGuest ? 16 : 32);
+
+    /// <summary>What the other caches leave, because a cached record saves far more work than a cached block.</summary>
+    public long RecordCacheBytes => CacheBytes - BlockCacheBytes - DigestCacheBytes;
 
     /// <summary>Disk reads in flight. Each holds a thread and a record.</summary>
     public int ReadThreads => (int)Math.Clamp(Bytes >> 24, 8, 64);
 
-    public long QueueBytes => Bytes / 8;
+    public long QueueBytes => Math.Min(Bytes / 8, MaxQueueBytes);
+
+    /// <summary>For clients' requests and responses.</summary>
+    public long RequestBytes => Bytes / 8;
+
+    /// <summary>For the upkeep of all declared indexes.</summary>
+    public long IndexBytes => Bytes / 32;
 
     public long CommitBytes => Bytes / 128;
 
     private long MaxFileBytes => Math.Clamp(DiskBytes / 80, 1 << 20, 64 << 20);
+
+    // All three caches. In a small budget they take their quarter although the rest could need more.
+    private long CacheBytes => IsGuest ? Spare / 4 : Math.Max(Spare / 4, Bytes - OtherBytes);
+
+    // Requests count twice, because the collector lets the heap grow to twice its live bytes.
+    private long OtherBytes => LoadedBaseline + WriteBufferBytes + QueueBytes + (2 * RequestBytes) + IndexBytes;
 
     private long Spare => Bytes - Baseline;
 }

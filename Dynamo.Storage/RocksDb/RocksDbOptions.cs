@@ -34,10 +34,10 @@ internal static class RocksDbOptions
 
     /// <summary>
     /// Whole Bloom filters are several times faster to probe than partitioned ones, but ruinous to reload, so they are
-    /// written only while all fit a quarter of the cache. The filters take at most a twelfth of the summaries' bytes.
+    /// written only while all fit a third of the cache. The filters take at most a twelfth of the summaries' bytes.
     /// </summary>
     public static bool PartitionsFilters(long summaryBytes, MemoryBudget memory) =>
-        summaryBytes / 12 > memory.BlockCacheBytes / 4;
+        summaryBytes / 12 > memory.BlockCacheBytes / 3;
 
     public static long MemtableBytes(Table table, MemoryBudget memory) =>
         memory.WriteBufferBytes / (HasValues(table) ? 3 : 8);

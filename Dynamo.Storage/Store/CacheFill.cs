@@ -3,6 +3,7 @@ using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 using Dynamo.Storage.Backend;
+using Dynamo.Storage.Cache;
 
 namespace Dynamo.Storage.Store;
 
@@ -27,5 +28,5 @@ internal readonly record struct CacheFill(RecordCache Cache, StorageKey Key, int
         return new CacheFill(cache, key, version, rows.GetSummary(key).Digest, Row: null);
     }
 
-    public void Apply() => Cache.Fill(Key, Version, Digest, Row);
+    public void Apply(CacheCause cause) => Cache.Fill(Key, Version, Digest, Row, cause);
 }

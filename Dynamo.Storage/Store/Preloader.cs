@@ -26,7 +26,7 @@ internal sealed class Preloader(IBackend rows, RecordCache cache, IReadDriver dr
             if (index == 0 || key.Key.Bucket != mutations[index - 1].Key.Key.Bucket)
                 rows.Get(Table.Meta, RowKeys.Bucket(key.Key.Bucket));
             CacheFill? fill = null;
-            if (cache.Find(key.Key) is not { } record) (record, fill) = CacheFill.ReadRecord(rows, cache, key.Key);
+            if (cache.Peek(key.Key) is not { } record) (record, fill) = CacheFill.ReadRecord(rows, cache, key.Key);
             if (Transaction.NeedsSummary(record, state.FeedOf(key.Key))) rows.GetSummary(key.Key);
             return fill;
         }

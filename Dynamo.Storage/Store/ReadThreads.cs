@@ -1,3 +1,5 @@
+using Dynamo.Storage.Cache;
+
 namespace Dynamo.Storage.Store;
 
 /// <summary>One of a group of independent reads. It does not throw.</summary>
@@ -158,7 +160,7 @@ internal sealed class ReadThreads : IReadDriver
 
         public void Run(int index)
         {
-            read(index)?.Apply();
+            read(index)?.Apply(CacheCause.Preload);
             if (Interlocked.Increment(ref _finished) == count) done();
         }
     }

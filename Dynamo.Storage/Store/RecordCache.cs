@@ -1,32 +1,39 @@
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
+using Dynamo.Storage.Cache;
 
 namespace Dynamo.Storage.Store;
 
 /// <summary>
-/// Recently read or written records and digests, so that a hot key is served without a thread that may block. It is
+/// Often read or written records and digests, so that a hot key is served without a thread that may block. It is
 /// sharded by token, so that readers and the writer seldom wait for the same lock. Thread-safe.
 /// </summary>
-internal sealed class RecordCache
+internal sealed class RecordCache : IDisposable
 {
     private const int MaxShards = 16;
 
     // A smaller shard would not take the largest entries.
     private const int MinShardBytes = 64 << 10;
-    private const int MaxDigestBytes = 256 << 20;
 
     private readonly RecordCacheShard[] _shards;
 
-    /// <param name="capacity">The bytes for records. Digests take up to as many again.</param>
-    public RecordCache(int capacity)
+    public RecordCache(long recordBytes, long digestBytes)
     {
-        var count = Math.Clamp(capacity / MinShardBytes, 1, MaxShards);
-        var digestBytes = Math.Min(capacity, MaxDigestBytes) / count;
-        _shards = [.. Enumerable.Range(0, count).Select(_ => new RecordCacheShard(capacity / count, digestBytes))];
+        var count = (int)Math.Clamp(recordBytes / MinShardBytes, 1, MaxShards);
+        _shards = [.. Enumerable.Range(0, count).Select(_ => new RecordCacheShard(recordBytes / count, digestBytes / count))];
     }
+
+    /// <inheritdoc cref="S3Fifo.Hits"/>
+    public long Hits => _shards.Sum(shard => shard.Hits);
+
+    /// <inheritdoc cref="S3Fifo.Misses"/>
+    public long Misses => _shards.Sum(shard => shard.Misses);
 
     /// <inheritdoc cref="RecordCacheShard.Find"/>
     public Record? Find(StorageKey key) => ShardOf(key).Find(key);
+
+    /// <inheritdoc cref="RecordCacheShard.Peek"/>
+    public Record? Peek(StorageKey key) => ShardOf(key).Peek(key);
 
     public bool Has(StorageKey key) => ShardOf(key).Has(key);
 
@@ -36,8 +43,8 @@ internal sealed class RecordCache
     public int VersionOf(StorageKey key) => ShardOf(key).VersionOf(key);
 
     /// <inheritdoc cref="RecordCacheShard.Fill"/>
-    public void Fill(StorageKey key, int version, ulong digest, ReadOnlySpan<byte> record) =>
-        ShardOf(key).Fill(key, version, digest, record);
+    public void Fill(StorageKey key, int version, ulong digest, ReadOnlySpan<byte> record, CacheCause cause) =>
+        ShardOf(key).Fill(key, version, digest, record, cause);
 
     /// <inheritdoc cref="RecordCacheShard.Update"/>
     public void Update(StorageKey key, ulong digest, ReadOnlySpan<byte> record) =>
@@ -46,6 +53,11 @@ internal sealed class RecordCache
     public void Clear()
     {
         foreach (var shard in _shards) shard.Clear();
+    }
+
+    public void Dispose()
+    {
+        foreach (var shard in _shards) shard.Dispose();
     }
 
     // By the token's middle bits. The high ones name a partition or collection, and the low ones a place in the shard.

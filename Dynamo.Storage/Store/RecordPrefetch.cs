@@ -37,7 +37,7 @@ internal sealed class RecordPrefetch(IBackend rows, RecordCache? cache)
 
     public Record Get(RecordKey key) => key.HintFor is not null ? rows.GetRecord(key)
         : _rows.TryGetValue(key.Key, out var row) ? RecordRows.Decode(key.Key, new ByteReader(row))
-        : cache?.Find(key.Key) ?? rows.GetRecord(key);
+        : cache?.Peek(key.Key) ?? rows.GetRecord(key);
 
     private void ReadBatch()
     {

@@ -5,6 +5,7 @@ using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 using Dynamo.Storage.Backend;
+using Dynamo.Storage.Cache;
 
 namespace Dynamo.Storage.Store;
 
@@ -31,7 +32,7 @@ public class ReplicaStore : IStorageEngine
         IBackend backend, StoreOptions options, Func<GroupCommit, ICommitDriver>? driver = null, IReadDriver? readers = null)
     {
         (_backend, _options) = (backend, options);
-        _cache = options.CacheBytes > 0 ? new RecordCache(options.CacheBytes) : null;
+        if (options.CacheBytes > 0) _cache = new RecordCache(options.CacheBytes, options.DigestCacheBytes ?? options.CacheBytes);
         _writer = new GroupCommit(backend, _cache, options);
         _compactor = new Compactor(backend, _writer, options.Log);
         Journal = new WriteJournal(backend, _writer, Exclusively);
@@ -74,7 +75,12 @@ public class ReplicaStore : IStorageEngine
 
     public long Tombstones => _writer.State.Tombstones;
 
-    public DiskStats Disk => _backend.Stats with { GarbageBytes = _compactor.GarbageBytes };
+    public DiskStats Disk => _backend.Stats with
+    {
+        GarbageBytes = _compactor.GarbageBytes,
+        CacheHits = _cache?.Hits ?? 0,
+        CacheMisses = _cache?.Misses ?? 0,
+    };
 
     public TimeSpan CommitDelay => _backend.CommitDelay;
 
@@ -91,7 +97,7 @@ public class ReplicaStore : IStorageEngine
         if (CacheOf(key) is not { } cache) return _backend.GetRecord(key);
         if (cache.Find(key.Key) is { } cached) return cached;
         var (record, fill) = CacheFill.ReadRecord(_backend, cache, key.Key);
-        fill.Apply();
+        fill.Apply(CacheCause.Read);
         return record;
     }
 
@@ -101,7 +107,8 @@ public class ReplicaStore : IStorageEngine
         if (_cache is null) return _backend.GetSummary(key.Key).Digest;
         if (_cache.FindDigest(key.Key) is { } cached) return cached;
         var fill = CacheFill.ReadDigest(_backend, _cache, key.Key);
-        fill.Apply();
+        // No record was read, so this is no miss of one.
+        fill.Apply(CacheCause.Preload);
         return fill.Digest;
     }
 
@@ -265,6 +272,7 @@ public class ReplicaStore : IStorageEngine
         _driver.Dispose();
         _preloader?.Dispose();
         _backend.Dispose();
+        _cache?.Dispose();
         GC.SuppressFinalize(this);
     }
 

@@ -30,8 +30,11 @@ internal sealed record StoreOptions(string Engine, StoreOwner Owner, Func<StoreI
     /// <summary>The setting dynamo.storage.reserve; null: auto.</summary>
     public long? ReserveBytes { get; init; }
 
-    /// <summary>The size of the record cache; 0: no cache.</summary>
-    public int CacheBytes { get; init; }
+    /// <summary>The record cache's memory for records; 0: no cache.</summary>
+    public long CacheBytes { get; init; }
+
+    /// <summary>Its memory for digests. Null: as much again.</summary>
+    public long? DigestCacheBytes { get; init; }
 
     /// <summary>See <see cref="Backend.IRowReader.HasCheapSeeks"/>. Only true of the tiny stores of tests.</summary>
     public bool HasCheapSeeks { get; init; }

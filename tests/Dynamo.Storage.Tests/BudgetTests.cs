@@ -64,6 +64,15 @@ public sealed class BudgetTests
         Assert.Equal(MachineMemory.Current.ForEmbedded, MemoryBudget.Auto.Bytes);
 
     [Fact]
+    public void An_embedded_node_keeps_its_caches_small_unless_it_is_given_a_budget()
+    {
+        var auto = new StorageSettings("rocksdb", StoreFolder.Settings);
+        var given = auto with { MemoryBytes = auto.MemoryBytes };
+
+        Assert.Equal((true, false), (auto.Memory.IsGuest, given.Memory.IsGuest));
+    }
+
+    [Fact]
     public async Task A_compaction_writes_no_faster_than_its_rate()
     {
         using var folder = new StoreFolder();

@@ -36,6 +36,7 @@ public sealed class NodeSizingTests
         ["block cache"] = node => StoreOf(node).BlockCacheBytes,
         ["write buffers"] = node => StoreOf(node).WriteBufferBytes,
         ["record cache"] = node => StoreOf(node).RecordCacheBytes,
+        ["digest cache"] = node => StoreOf(node).DigestCacheBytes,
         ["write queue"] = node => StoreOf(node).QueueBytes,
         ["commit"] = node => StoreOf(node).CommitBytes,
         ["disk reads"] = node => StoreOf(node).ReadThreads,
@@ -70,9 +71,25 @@ public sealed class NodeSizingTests
     public void Caches_and_buffers_fit_the_budget() => Assert.All(Machines, node =>
     {
         var store = StoreOf(node);
-        var caches = store.BlockCacheBytes + (2L * store.RecordCacheBytes);
-        Assert.InRange(caches + store.WriteBufferBytes + store.QueueBytes + node.RequestBytes, 0, node.MemoryBytes * 0.75);
+        var caches = store.BlockCacheBytes + store.DigestCacheBytes + store.RecordCacheBytes;
+        var free = node.MemoryBytes - caches - store.WriteBufferBytes - store.QueueBytes - node.RequestBytes;
+        // The runtime needs memory, and the collector lets the requests' garbage grow as large as they are.
+        Assert.InRange(free, Math.Min(node.MemoryBytes / 4, (224 << 20) + node.RequestBytes), long.MaxValue);
     });
+
+    [Theory]
+    [InlineData(512, false, 34, 13, 56)]
+    [InlineData(4096, false, 333, 125, 2005)]
+    [InlineData(32_768, false, 2722, 1021, 19_328)]
+    [InlineData(1024, true, 116, 58, 58)]
+    public void The_record_cache_gets_the_memory_that_nothing_else_needs(
+        long mebibytes, bool isGuest, long blocks, long digests, long records)
+    {
+        var store = new MemoryBudget(mebibytes << 20) { IsGuest = isGuest, MaxQueueBytes = Given.Settings().Storage.Sqlite.QueueBytes };
+
+        Assert.Equal(
+            (blocks, digests, records), (store.BlockCacheBytes >> 20, store.DigestCacheBytes >> 20, store.RecordCacheBytes >> 20));
+    }
 
     [Fact]
     public void Actors_do_not_outnumber_their_threads() => Assert.All(Machines, node =>

@@ -1,3 +1,4 @@
+using Dynamo.Storage.Cache;
 using Dynamo.Storage.Store;
 
 namespace Dynamo.Simulation.Tests.World;
@@ -26,7 +27,7 @@ internal sealed class SimReads(SimProcess process, SimDisk disk) : IReadDriver
                 if (_isClosed) return;
                 if (fill is { } stale && disk.Mutation.HasFlag(StorageMutation.CachesOvertakenReads))
                     fill = stale with { Version = stale.Cache.VersionOf(stale.Key) };
-                fill?.Apply();
+                fill?.Apply(CacheCause.Preload);
                 if (--left == 0) done();
             });
         }
@@ -35,7 +36,7 @@ internal sealed class SimReads(SimProcess process, SimDisk disk) : IReadDriver
     // An actor's turn cannot wait for virtual time.
     public void Run(int count, GroupRead read)
     {
-        for (var index = 0; index < count; index++) read(index)?.Apply();
+        for (var index = 0; index < count; index++) read(index)?.Apply(CacheCause.Preload);
     }
 
     public void Dispose() => _isClosed = true;

@@ -1,0 +1,72 @@
+using System.IO.Hashing;
+using System.Security.Cryptography;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Storage.Cache;
+
+/// <summary>
+/// The digests of recently used keys, in 16 bytes each. All but one replica answer a get with a digest, and millions
+/// of digests fit where only thousands of records do. Not thread-safe.
+/// </summary>
+internal sealed class DigestCache(long bytes) : IDisposable
+{
+    private const int Ways = 8;
+    private const int EntryBytes = 16;
+    private const ulong Unused = 0;
+
+    private readonly NativeArray<Entry> _entries = new(Math.Max(1, bytes / (Ways * EntryBytes)) * Ways);
+
+    // Secret, so that nobody can construct two keys with one fingerprint.
+    private long _seed = NewSeed();
+
+    public ulong? Find(StorageKey key)
+    {
+        var fingerprint = FingerprintOf(key);
+        var set = SetOf(key);
+        var way = WayOf(set, fingerprint);
+        if (set[way].Fingerprint != fingerprint) return null;
+        MoveToFront(set, way);
+        return set[0].Digest;
+    }
+
+    /// <summary>A new key evicts the last entry of a full set. Only a read moves it to the front, so an import evicts few.</summary>
+    public void Put(StorageKey key, ulong digest, bool isRead)
+    {
+        var fingerprint = FingerprintOf(key);
+        var set = SetOf(key);
+        var way = WayOf(set, fingerprint);
+        set[way] = new Entry(fingerprint, digest);
+        if (isRead) MoveToFront(set, way);
+    }
+
+    /// <summary>Changes all fingerprints. Zeroing the entries would make untouched pages resident.</summary>
+    public void Clear() => _seed = NewSeed();
+
+    public void Dispose() => _entries.Dispose();
+
+    private static void MoveToFront(Span<Entry> set, int way)
+    {
+        var entry = set[way];
+        set[..way].CopyTo(set[1..]);
+        set[0] = entry;
+    }
+
+    // The fingerprint's way, or else the first unused one, or else the last.
+    private static int WayOf(Span<Entry> set, ulong fingerprint)
+    {
+        var way = 0;
+        while (way < Ways - 1 && set[way].Fingerprint != fingerprint && set[way].Fingerprint != Unused) way++;
+        return way;
+    }
+
+    private static long NewSeed() => BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+
+    private ulong FingerprintOf(StorageKey key) =>
+        Math.Max(Unused + 1, XxHash3.HashToUInt64(key.Encoded, _seed) ^ key.Token.Value);
+
+    // By the token's low bits: the high ones name a partition, and a node owns only some partitions.
+    private Span<Entry> SetOf(StorageKey key) =>
+        _entries.Slice((uint)key.Token.Value % (_entries.Length / Ways) * Ways, Ways);
+
+    private readonly record struct Entry(ulong Fingerprint, ulong Digest);
+}
