@@ -41,6 +41,21 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
     }
 
     [BrowserFact]
+    public async Task The_table_of_buckets_says_how_old_its_counts_are()
+    {
+        var page = await OpenAsync();
+        var age = page.Locator("#buckets-age");
+        await Expect(age).ToContainTextAsync(" s ago");
+
+        await page.Clock.SetFixedTimeAsync(DateTime.UtcNow.AddHours(5));
+        await Expect(age).ToContainTextAsync("Counted 5 h ago");
+
+        await page.Locator("#reload").ClickAsync();
+        await Expect(age).ToContainTextAsync("Counted 0 s ago");
+        Assert.Empty(_errors);
+    }
+
+    [BrowserFact]
     public async Task Top_keys_stay_text()
     {
         const string key = "<img src=top>";

@@ -1,7 +1,7 @@
 // The data browser: buckets, keys by prefix, a collection's items, an index's matches, and a key's siblings.
 // It only reads, and only on request.
 
-import { byId, el, table } from './dom.js';
+import { byId, el, table, update } from './dom.js';
 import { indentJson } from './json.js';
 import { getJson } from './request.js';
 import { decode } from './sort-keys.js';
@@ -13,6 +13,10 @@ const [buckets, keys, values] = ['buckets', 'keys', 'siblings'].map(id => panel(
 
 // The collection that was last selected in the list. The form holds only its name, which is not a binary key's bytes.
 let selected = '';
+
+// When the table of buckets was loaded, and the note below it that gives its age. The table does not refresh itself.
+let countedAt = Date.now();
+const age = el('p', { id: 'buckets-age', class: 'calm' });
 
 export function browse() {
   form.addEventListener('submit', event => {
@@ -37,6 +41,7 @@ export function browse() {
   byId('decode').addEventListener('change', () => queryForm.elements.collection.value && queryForm.requestSubmit());
   byId('reload').addEventListener('click', showBuckets);
   showBuckets();
+  setInterval(showAge, 1000);
 }
 
 /** Returns a function that loads content into an element. Each load aborts the one before. */
@@ -55,17 +60,25 @@ function panel(element) {
 
 const showBuckets = () => buckets(async signal => {
   const { buckets: stored, silent } = await getJson('admin/buckets', signal);
+  countedAt = Date.now();
+  showAge();
   const all = stored.filter(bucket => !bucket.indexEntries);
   const entryBytes = stored.filter(bucket => bucket.indexEntries).reduce((sum, bucket) => sum + bucket.bytes, 0);
   const heads = ['Bucket', { number: 'Keys' }, { number: 'Size' }, 'Quorums', 'Conflicts', 'Default TTL'];
   return [
     all.length === 0 ? note('There are no buckets yet.')
       : el('div', { class: 'scroll' }, table('Buckets', heads, all.slice(0, MaxBuckets).map(bucketRow))),
+    age,
     all.length > MaxBuckets && note(`${count(all.length - MaxBuckets)} more are not shown: enter a name below.`),
     entryBytes > 0 && note(`The entries of indexes take another ${bytes(entryBytes)}.`),
     silent.length > 0 && note(`Sizes are estimates: no response from ${list(silent)}.`),
   ];
 });
+
+function showAge() {
+  const elapsed = Math.max(0, Date.now() - countedAt);
+  update(age, `Counted ${duration(elapsed)} ago. "Refresh buckets" counts again.`);
+}
 
 const bucketRow = bucket => [
   link(visible(bucket.bucket), () => {
