@@ -21,7 +21,7 @@ public sealed class Cli : IDisposable
     private static readonly HashSet<int> Given = [];
 
     // `dynamo up` lets the nodes serve HTTP so many ports above.
-    private const int HttpPorts = 1000;
+    public const int HttpPorts = 1000;
     private readonly string _folder = Directory.CreateTempSubdirectory("dynamo-cluster-test-").FullName;
 
     public string Folder => _folder;

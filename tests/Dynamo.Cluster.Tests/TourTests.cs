@@ -8,9 +8,10 @@ namespace Dynamo.Cluster.Tests;
 [Collection(Crowd.Clusters)]
 public sealed partial class TourTests : IDisposable
 {
+    private const int Nodes = 6;
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
     private readonly Cli _dynamo = new();
-    private readonly int _port = Cli.FreePorts(6);
+    private readonly int _port = Cli.FreePorts(Nodes);
     private readonly Process _shell;
     private readonly Queue<(string Command, string Shown)> _steps;
 
@@ -37,6 +38,8 @@ public sealed partial class TourTests : IDisposable
         await ShowConsistentHashingAsync();
         await ShowVectorClocksAsync();
         await ShowHintedHandoffAsync();
+        await RepeatStartAsync();
+        await OpenLivePagesAsync();
         await ShowGossipAsync();
         await ShowMerkleTreesAsync();
         await OnceAsync("kill");
@@ -73,31 +76,56 @@ public sealed partial class TourTests : IDisposable
 
     private async Task ShowVectorClocksAsync()
     {
-        await OnceAsync("dynamo put cart:2 apple --blind", "stored");
+        await OnceAsync("dynamo put cart:2 apple --if-absent", "stored");
+        await OnceAsync("dynamo admin drain n6", "n6 is drained");
         await OnceAsync("dynamo put cart:2 pear --blind", "stored");
+        await OnceAsync("dynamo admin drain n6 --off", "n6 coordinates");
+        const string Entry = @"[0-9a-f]{16}\.\d+:1";
+        const string TwoSiblingsAndEntries = $@"│ primary │ up +│ +2 │[^\n]*\{{{Entry} {Entry}\}}";
+        await UntilAsync("dynamo explain cart:2", $"({TwoSiblingsAndEntries}.*){{3}}All replicas are equal");
         await OnceAsync("dynamo get cart:2", "^2 siblings.*\n(apple\npear|pear\napple)$");
         await OnceAsync("dynamo put cart:2", "stored");
         await OnceAsync("dynamo get cart:2", "^apple, pear$");
-        await UntilAsync("dynamo explain cart:2", $"({Holds(@"n\d")}.*){{3}}All replicas are equal");
     }
 
     private async Task ShowHintedHandoffAsync()
     {
         await OnceAsync("kill -9");
         // The reader waits five seconds.
-        const string Unaware = "grep -L 'n4 is believed down' data/n[12356].log | wc -l";
-        await Waiting.UntilAsync(async () => (await TypeAsync(Unaware)).Output.EndsWith('0'), Limit);
-        await OnceAsync("dynamo put cart:3", "stored");
-        await UntilAsync("dynamo admin hints", @"│ n[235] +│ n4 +│ +1 │.*1 hint in total");
-        await OnceAsync("start 4");
+        foreach (var killed in (string[])["n4", "n6"])
+        {
+            var unaware = $"grep -L '{killed} is believed down' data/n[1235].log | wc -l";
+            await Waiting.UntilAsync(async () => (await TypeAsync(unaware)).Output.EndsWith('0'), Limit);
+        }
+        await OnceAsync("dynamo put cart:3", @"stored: [^\n]*n[235] \(for n[46]\)[^\n]* 2 needed");
+        await UntilAsync("dynamo admin hints", @"(│ n[235] +│ n[46] +│ +1 │.*){2}2 hints in total");
+        await OnceAsync("start 4; start 6");
         await UntilAsync("dynamo admin hints", "^0 hints in total$");
-        await UntilAsync("dynamo explain cart:3", $"{Holds("n4")}[^\n]*ago, hint.*{Holds("n6")}.*{Holds("n1")}");
+        // Once one of the two has its hint, anti-entropy may bring the value to the other first.
+        await UntilAsync("dynamo explain cart:3", $"^(?=.*ago, hint).*{Holds("n4")}.*{Holds("n6")}.*{Holds("n1")}");
+    }
+
+    private async Task RepeatStartAsync()
+    {
+        var (_, before) = await TypeAsync("echo ${pid[4]}");
+        var (_, after) = await TypeAsync("start 4; echo ${pid[4]}");
+        Assert.Equal(before, after);
+    }
+
+    private async Task OpenLivePagesAsync()
+    {
+        using var http = new HttpClient();
+        for (var node = 0; node < Nodes; node++)
+        {
+            var page = await http.GetStringAsync($"http://127.0.0.1:{_port + Cli.HttpPorts + node}/");
+            Assert.Contains("<title>AkkaDynamo</title>", page, StringComparison.Ordinal);
+        }
     }
 
     private async Task ShowGossipAsync()
     {
         await UntilAsync("dynamo admin status n6", "epoch 2, .* 6 members.*│ n6 [^\n]*│ up ");
-        await OnceAsync("grep", string.Join(".*", "12356".Select(n => $"n{n}.log:[^\n]*n4 is believed down")));
+        await OnceAsync("grep", string.Join(".*", "1235".Select(n => $"n{n}.log:[^\n]*n4 is believed down")));
     }
 
     private async Task ShowMerkleTreesAsync()
@@ -150,8 +178,10 @@ public sealed partial class TourTests : IDisposable
         throw new InvalidOperationException($"the shell has ended in {command}: {output}");
     }
 
-    private string OnOwnPorts(string text) => Port().Replace(text, port => $"{_port + int.Parse(port.Groups[1].Value)}");
+    // The ports from 8100 keep their distance to those from 7100.
+    private string OnOwnPorts(string text) =>
+        Port().Replace(text, port => $"{_port + int.Parse(port.Value) - 7100}");
 
-    [GeneratedRegex(@"(?<=127\.0\.0\.1:|port = )710(\d)")]
+    [GeneratedRegex(@"(?<=127\.0\.0\.1:|port = )[78]10\d")]
     private static partial Regex Port();
 }
