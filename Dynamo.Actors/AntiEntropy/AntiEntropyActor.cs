@@ -205,7 +205,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 
     private void OnRound()
     {
-        if (_open is not null || _mode.Value.RefusesWrites) return;
+        if (_open is not null || _mode.Value.IsHandingOff) return;
         // A running refill compares its partitions itself.
         var copies = new Completeness(View, _settings.Bucket, _engine.Gaps);
         var refilling = copies.Refilling.Where(p => copies.RefillSources(p) is not null);
@@ -223,7 +223,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 
     private void OpenAsked()
     {
-        if (_mode.Value.RefusesWrites) FailAskers("this node is stopping");
+        if (_mode.Value.IsHandingOff) FailAskers("this node is stopping");
         while (_open is null && _askers.TryDequeue(out var asker))
         {
             var (peer, partition) = asker.Question;

@@ -125,7 +125,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         _isFlushQueued = false;
         while (_context.Admission.TakeWaiting() is { } call) Start(call);
         _linearizable.Resume();
-        QuorumGet.AskSpares(_context);
+        QuorumGet.AskOverdueSpares(_context);
         _context.QueuedPuts.RelayLate();
         // The next requests await the other replicas first, which takes along the items held back for them.
         (_context.View, _alternateView) = (_alternateView, _context.View);

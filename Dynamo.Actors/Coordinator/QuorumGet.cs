@@ -34,7 +34,7 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
     }
 
     /// <summary>Asks the spares of the gets that are late.</summary>
-    public static void AskSpares(RequestContext context)
+    public static void AskOverdueSpares(RequestContext context)
     {
         while (context.GetsWithSpares.TryPeek(out var get))
         {
@@ -79,8 +79,10 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
             if (answer.IsFailed || refusesWrites) Context.Spares.Avoid(asked.Node, Context.Now);
             if (!Resume(span, answer.IsFailed)) return;
             if (refusesWrites && asked.IsPrimary) Coordination.HeardRefuser(place, Context.View, Effects);
+            // Without a response, the primary may be down.
+            var hasAbstained = response is { IsFailed: true } && asked.IsPrimary;
             if (Coordination.IsReplied && Context.LastWrites.MayBeSince(Key, StartedAt)) Coordination.Overtaken(Effects);
-            else if (response is { IsFailed: true } && asked.IsPrimary) Coordination.Abstained(place, Effects);
+            else if (hasAbstained) Coordination.Abstained(place, Effects);
             else if (answer.IsFailed) Coordination.Failed(place, isLate, Context.Now, Context.View, Effects);
             else if (answer.Set is { } set) Coordination.AnsweredWhole(place, set, Effects);
             else Coordination.AnsweredDigest(place, answer.Digest, Context.Now, Context.View, Effects);
@@ -101,7 +103,7 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
                 var cause = put.Terms?.Operation is null ? LegacyTexts.NotChecked : LegacyTexts.NotRead;
                 Reply(notMet, Context.Replies.FailureOf(put.Id, notMet) with { Reason = $"{cause}: {notMet.Reason}", IsBeforeWrite = true });
                 break;
-            case (GetRequest { Quorum.Settles: true, IsContextOnly: false }, Outcome.Found found): Settle(found); break;
+            case (GetRequest { Quorum.Settles: true, IsContextOnly: false }, Outcome.Found found): WriteBackAndReply(found); break;
             case (_, Outcome.Found found): Reply(found, ReplyOf(found, Context.Clock.NowMs)); break;
             case (_, Outcome.NotMet notMet) when AllowsStale: ReadStale(notMet); break;
             case (GetRequest { Stale: StaleReads.AsBucket }, Outcome.NotMet notMet):
@@ -116,7 +118,7 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
         ? Context.Admission.TryDeferToNextSweep(Call)
         : Context.Admission.TryDefer(Call);
 
-    private void Settle(Outcome.Found found)
+    private void WriteBackAndReply(Outcome.Found found)
     {
         var reply = ReplyOf(found, Context.Clock.NowMs);
         Context.Admission.BeginDelegation(Call);

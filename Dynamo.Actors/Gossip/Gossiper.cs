@@ -177,6 +177,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case DirectoryRequest request: _directory.OnDirectory(request, Sender); break;
             case SavedDirectoryRequest: _directory.OnSavedDirectory(Sender); break;
             case BucketStatesRequest request: _directory.OnBucketStates(request, Sender); break;
+            // The administrator's commands, such as the plan and the commit of a ring change.
             default:
                 if (!_admin.TryHandle(message, Sender)) Unhandled(message);
                 break;

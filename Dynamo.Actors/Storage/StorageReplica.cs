@@ -17,7 +17,8 @@ namespace Dynamo.Actors.Storage;
 /// The node's copy of its partitions. Answers batches of reads at once if the records are in memory, and batches of
 /// writes when the engine has made them as durable as configured. All that may wait for the disk is left to a
 /// <see cref="ReplicaReader"/>, so that this actor can share a thread with those that ask it.
-/// <see cref="StoreAdmission"/> decides which requests it refuses.
+/// <see cref="StoreAdmission"/> decides which requests it refuses. Before that, the <see cref="StoreFence"/> drops those
+/// from a store of another history, and afterwards the commit may still fail.
 /// </summary>
 internal sealed class StorageReplica : UntypedActor
 {
@@ -32,7 +33,7 @@ internal sealed class StorageReplica : UntypedActor
     private readonly Acceptor _acceptor;
     private readonly IActorRef _scanner;
     private readonly IActorRef[] _readers;
-    private readonly FencedPeers _fenced = new();
+    private readonly FencedPeers _refusedPeers = new();
     private readonly StoreFence _fence = StoreFence.Of(Context.System);
     private readonly CurrentMode _mode = CurrentMode.Of(Context.System);
     private readonly TimeSpan? _requestTimeout;
@@ -56,7 +57,7 @@ internal sealed class StorageReplica : UntypedActor
     private ClusterState State => _acceptor.View.State;
 
     private StoreAdmission Admission => new(
-        IsHandingOff: _mode.Value.RefusesWrites, IsSenderFenced: _fenced.Has(Sender), _engine.Space.Room, _requestTimeout);
+        _mode.Value.IsHandingOff, IsSenderFenced: _refusedPeers.Has(Sender), _engine.Space.Room, _requestTimeout);
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
@@ -96,7 +97,7 @@ internal sealed class StorageReplica : UntypedActor
 
             case ViewChanged changed: OnViewChanged(changed.View); break;
             case BeginHandoff begin: OnBeginHandoff(begin); break;
-            case MismatchedPeers peers: _fenced.Use(peers); break;
+            case MismatchedPeers peers: _refusedPeers.Use(peers); break;
             case ReportNextStored: _reports.Ask(); break;
             default: Unhandled(message); break;
         }
@@ -278,13 +279,13 @@ internal sealed class StorageReplica : UntypedActor
 
     private void OnViewChanged(ClusterView view)
     {
-        _fenced.Use(view.State);
+        _refusedPeers.Use(view.State);
         _level = view.Level;
         _acceptor.View = view;
         _engine.UseFeatureLevel(_level);
     }
 
-    // The mode has changed already, so the store has every write that this actor will ever take.
+    // The mode has changed already, so the store has every write that this actor will take, except anti-entropy's.
     private void OnBeginHandoff(BeginHandoff begin) =>
         _engine.WriteAsync([]).PipeTo(Sender, Self, _ => begin, e => new AdminRefused(e.GetBaseException().Message));
 
@@ -295,7 +296,7 @@ internal sealed class StorageReplica : UntypedActor
     // Only the responses to listings and mints carry a reason.
     private static string InWords(StoreRefusal refusal, string node) => refusal switch
     {
-        StoreRefusal.Stopping => $"{node} is stopping",
+        StoreRefusal.HandingOff => $"{node} is stopping",
         StoreRefusal.HungDisk => "a commit takes longer than dynamo.request.timeout",
         _ => $"{node} refuses the request: {refusal}",
     };

@@ -13,7 +13,7 @@ internal enum StopStage
     /// <summary>The node is drained for the rest of its life.</summary>
     Draining,
 
-    /// <summary>The node stores no more writes, so that its peers can get all its records. No read quorum counts it.</summary>
+    /// <summary>The node stores only what anti-entropy brings, so that its peers can get all its records. No read quorum counts it.</summary>
     HandingOff,
 }
 
@@ -52,7 +52,7 @@ internal sealed record NodeMode
 
     public bool IsStopping => Stage >= StopStage.Draining;
 
-    public bool RefusesWrites => Stage == StopStage.HandingOff;
+    public bool IsHandingOff => Stage == StopStage.HandingOff;
 
     private bool IsDrainedByOperator { get; init; }
 
@@ -65,7 +65,7 @@ internal sealed record NodeMode
     public (Member Self, ClusterState State) EndFormerStop(Member self, ClusterState state)
     {
         if (!IsStopping) state = StopNotices.Withdraw(state, self.Id);
-        if (RefusesWrites || !StopNotices.HasStopped(state, self.Id)) return (self, state);
+        if (IsHandingOff || !StopNotices.HasStopped(state, self.Id)) return (self, state);
         var successor = OwnMember.Refute(self, self.Incarnation);
         return (successor, state.With(successor));
     }

@@ -12,7 +12,8 @@ namespace Dynamo.Core.Requests;
 /// <summary>
 /// One get, in five steps that this file follows:
 /// <list type="number">
-/// <item>Begin: the first participant is asked for its whole set, and the others for a digest.</item>
+/// <item>Begin: the first participant is asked for its whole set, and as many others as the quorum needs for a digest.
+/// The rest are spares (GetCoordination.Spares.cs), which are asked only if those do not suffice.</item>
 /// <item>Responses: each is recorded, and each set is merged.</item>
 /// <item>Comparison: a digest that equals that of a set in hand counts. For any other, the set is fetched too.</item>
 /// <item>Verdict: the client gets the merged set once the quorum is met.</item>
@@ -20,9 +21,8 @@ namespace Dynamo.Core.Requests;
 /// </list>
 /// </summary>
 /// <remarks>
-/// The special cases are the spares (GetCoordination.Spares.cs), <see cref="Takers"/>,
-/// <see cref="EmptyHandedFallbacks"/>, <see cref="AbsenceProof"/>, <see cref="FormerShortfall"/> and
-/// <see cref="BeforeUpdate"/>.
+/// The special cases are <see cref="Takers"/>, <see cref="EmptyHandedFallbacks"/>, <see cref="AbsenceProof"/>,
+/// <see cref="FormerShortfall"/> and <see cref="BeforeUpdate"/>.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class GetCoordination : Coordination

@@ -14,7 +14,7 @@ public enum DiskRoom
     /// <summary>Clients' values are refused. Repairs are taken, because a handoff waits for equal replicas.</summary>
     Full,
 
-    /// <summary>A quarter of the reserve is used. All new values are refused.</summary>
+    /// <summary>A quarter of the reserve is used. Repairs of values are refused too.</summary>
     DeletesOnly,
 
     /// <summary>Two thirds are used. Deletes of values that are smaller than a tombstone are refused too.</summary>

@@ -4,7 +4,7 @@ namespace Dynamo.Core.Storage;
 internal enum StoreRefusal
 {
     /// <summary>The node is handing off its records before a stop.</summary>
-    Stopping,
+    HandingOff,
 
     /// <summary>The sender is a removed or misconfigured node.</summary>
     FencedSender,
@@ -44,7 +44,7 @@ internal readonly record struct StoreAdmission(
     public StoreRefusal? WhyNotRead(bool allowsStale)
     {
         // Fallbacks acknowledge the writes that this node refuses, so its records may be stale.
-        if (IsHandingOff && !allowsStale) return StoreRefusal.Stopping;
+        if (IsHandingOff && !allowsStale) return StoreRefusal.HandingOff;
         return null;
     }
 
@@ -52,7 +52,7 @@ internal readonly record struct StoreAdmission(
     /// <param name="isAntiEntropy">All its writes are of anti-entropy, whose records a peer keeps.</param>
     public StoreRefusal? WhyNotBatch(bool isAntiEntropy)
     {
-        if (IsHandingOff && !isAntiEntropy) return StoreRefusal.Stopping;
+        if (IsHandingOff && !isAntiEntropy) return StoreRefusal.HandingOff;
         if (IsSenderFenced) return StoreRefusal.FencedSender;
         return null;
     }
@@ -69,7 +69,7 @@ internal readonly record struct StoreAdmission(
     /// <param name="commitDelay">See <see cref="IStorageEngine.CommitDelay"/>.</param>
     public StoreRefusal? WhyNotMint(TimeSpan commitDelay)
     {
-        if (IsHandingOff) return StoreRefusal.Stopping;
+        if (IsHandingOff) return StoreRefusal.HandingOff;
         // The write would time out in doubt. A refusal lets another node coordinate it.
         if (IsHung(commitDelay)) return StoreRefusal.HungDisk;
         return null;
@@ -80,7 +80,7 @@ internal readonly record struct StoreAdmission(
     /// <param name="timeLeft">Until the rounds' deadline. Null: they have none, or another node coordinates them.</param>
     public StoreRefusal? WhyNotSteps(TimeSpan commitDelay, TimeSpan? timeLeft)
     {
-        if (IsHandingOff) return StoreRefusal.Stopping;
+        if (IsHandingOff) return StoreRefusal.HandingOff;
         if (IsSenderFenced) return StoreRefusal.FencedSender;
         // A round would wait for this store until its deadline, although another primary could coordinate it.
         if (timeLeft is { } left && commitDelay >= left && IsHung(commitDelay)) return StoreRefusal.HungDisk;

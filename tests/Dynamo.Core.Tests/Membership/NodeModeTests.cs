@@ -26,7 +26,7 @@ public sealed class NodeModeTests
         _mode = _mode.Next(Enum.Parse<ModeEvent>(happened));
         return Words(
             "serves", (_mode.SeemsDrained, "seems-drained"), (_mode.IsDrained, "drained"), (_mode.IsStopping, "stopping"),
-            (_mode.RefusesWrites, "refuses-writes"), (_mode.RenewsStore, "renews"), (_mode.HasFailed, "failed"));
+            (_mode.IsHandingOff, "refuses-writes"), (_mode.RenewsStore, "renews"), (_mode.HasFailed, "failed"));
     }
 
     private string Adopt()

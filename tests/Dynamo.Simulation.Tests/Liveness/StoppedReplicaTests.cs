@@ -141,7 +141,7 @@ public sealed class StoppedReplicaTests
         _ = node.Engine!.SetMetaAsync("slow", [1]);
         node.Disk.Stall = TimeSpan.Zero;
         var stop = SimCluster.RunStopSequenceAsync(node);
-        Assert.True(run.Cluster.World.RunUntil(() => CurrentMode.Of(node.Process.System!).Value.RefusesWrites, timeout));
+        Assert.True(run.Cluster.World.RunUntil(() => CurrentMode.Of(node.Process.System!).Value.IsHandingOff, timeout));
 
         _ = admin.CommitAsync(run.Nodes[1].Address, plan, timeout);
 
@@ -174,7 +174,7 @@ public sealed class StoppedReplicaTests
         run.Workload.Quorums[Workload.Plain] = QuorumRules.Default with { R = 3 };
         run.Cluster.Stop(node, () => { });
         var mode = CurrentMode.Of(node.Process.System!);
-        Assert.True(run.Cluster.World.RunUntil(() => mode.Value.RefusesWrites, TimeSpan.FromSeconds(5)));
+        Assert.True(run.Cluster.World.RunUntil(() => mode.Value.IsHandingOff, TimeSpan.FromSeconds(5)));
 
         var gets = run.Send(Keys.Select(key => new Operation(Verb.Get, key)));
 

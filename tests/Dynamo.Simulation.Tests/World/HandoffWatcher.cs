@@ -20,7 +20,7 @@ internal sealed class HandoffWatcher(SimProcess process, IActorRefProvider provi
     public static Envelope? Watch(SimProcess process, ActorCell cell, Envelope envelope)
     {
         if (envelope.Message is not (ReadBatch or KeysRequest { AllowsStale: false } or ItemsRequest { AllowsStale: false })
-            || !CurrentMode.Of(cell.System).Value.RefusesWrites
+            || !CurrentMode.Of(cell.System).Value.IsHandingOff
             || cell.Self.Path.Name != NameOf(NodePaths.Replica)) return envelope;
         var watcher = new HandoffWatcher(process, ((ExtendedActorSystem)cell.System).Provider, envelope.Sender);
         if (process.World.Mutation != WireMutation.StoppingNodesVote) return new Envelope(envelope.Message, watcher);
