@@ -31,6 +31,9 @@ public sealed class HostProcess : IDisposable
     /// <summary>Gets each line of the standard output, over all starts.</summary>
     public Action<string>? OnLine { get; set; }
 
+    /// <summary>False: of a started node's output, only the errors stay in memory.</summary>
+    public bool KeepsOutput { get; set; } = true;
+
     public string DataDir => At("data");
 
     public string Store => Path.Combine(DataDir, "store.db");
@@ -173,8 +176,11 @@ public sealed class HostProcess : IDisposable
         {
             await _reading;
             if (line.Length == 0) continue;
-            all.AppendLine(line);
-            lines.TryWrite(line);
+            if (KeepsOutput || line.StartsWith(ErrorPrefix, StringComparison.Ordinal))
+            {
+                all.AppendLine(line);
+                lines.TryWrite(line);
+            }
             OnLine?.Invoke(line);
         }
         lines.Complete();

@@ -17,15 +17,9 @@ internal sealed record RoundResult(
 internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposable
 {
     private const int Clients = 2;
-    private const int MirrorAttempts = 3;
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly RequestSettings Patient = new(Timeout: TimeSpan.FromSeconds(30));
-
-    // Longer than any step of a clock, so that only a lost majority or the operator may expire a cursor.
-    private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
-    private static readonly string[] Mirrored =
-        [Workload.Plain, Workload.Brief, Workload.Scratch, Workload.Data, Workload.LastWrite];
 
     private readonly WiredCluster _cluster = new(nodes, settings);
     private readonly List<DynamoClient> _clients = [];
@@ -65,7 +59,8 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
             HasSessions = true,
         };
         var chaos = new Chaos(_cluster, plan, plan.Chance(round), history);
-        var mirror = await MirrorAsync(workload, plan);
+        var mirror = new RoundMirror(_cluster, _admin, _clients[^1], workload, round, plan);
+        await mirror.SetUpAsync();
         var (working, mirroring) = (WorkAsync(workload, plan), mirror.RunAsync());
         await chaos.RunAsync();
         var healing = Stopwatch.StartNew();
@@ -78,7 +73,7 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
         _buckets = _buckets.Keys.ToDictionary(name => name, name => cluster.Bucket(name).Options);
         Violation[] wrong =
         [
-            .. chaos.Ended.Select(text => new Violation(Rule.Convergence, text)), .. await CheckAsync(mirror),
+            .. chaos.Ended.Select(text => new Violation(Rule.Convergence, text)), .. await mirror.CheckAsync(),
             .. await CheckAsync(workload),
         ];
         return new(round, chaos.Struck, history, wrong, healing.Elapsed, [.. _cluster.Nodes.Select(n => NodeFigures.Of(n.ProcessId))]);
@@ -86,41 +81,6 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
         // The end of the faults cuts short the pauses that have begun.
         Task PauseAsync(TimeSpan time) =>
             over.Task.IsCompleted ? Task.Delay(time) : Task.WhenAny(Task.Delay(time), over.Task);
-    }
-
-    // Each round mirrors its own keys of the next bucket.
-    private async Task<Mirror> MirrorAsync(Workload workload, FaultPlan plan)
-    {
-        var copy = new MirrorCopy(workload.History, site: null, Mirrored[(_round - 1) % Mirrored.Length], Retention)
-        {
-            Prefix = workload.Prefix,
-            MayHaveLostMajority = () => plan.MayLoseMajority,
-        };
-        await _admin.SetFeedAsync(_cluster.Nodes[0].Address, copy.Bucket, Retention, Limit);
-        return new Mirror(
-            workload, _clients[^1], _admin, () => [.. _cluster.Nodes.Select(n => n.Address)],
-            plan.Chance(_round, plan.Workers + 1), copy);
-    }
-
-    private async Task<IReadOnlyList<Violation>> CheckAsync(Mirror mirror)
-    {
-        // A busy machine may fail single requests even now.
-        IReadOnlyList<Violation> wrong = [];
-        for (var attempt = 1; attempt <= MirrorAttempts; attempt++)
-        {
-            try
-            {
-                wrong = await mirror.CheckAsync();
-            }
-            catch (DynamoException e)
-            {
-                wrong = [new(Rule.Available, $"the mirrored bucket cannot be read after all faults: {e.Message}")];
-            }
-            if (!wrong.Any(violation => violation.Rule == Rule.Available)) break;
-        }
-        // A feed would keep this bucket's tombstones from being reaped in later rounds.
-        await _admin.SetFeedAsync(_cluster.Nodes[0].Address, mirror.Copy.Bucket, null, Limit);
-        return wrong;
     }
 
     private Task WorkAsync(Workload workload, FaultPlan plan)

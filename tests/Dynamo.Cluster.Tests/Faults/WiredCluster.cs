@@ -18,6 +18,7 @@ internal sealed class WiredCluster : IDisposable
     private readonly Machine _machine;
     private readonly string _settings;
     private volatile WiredNode[] _nodes;
+    private int _nextIndex;
 
     /// <summary>A cluster with small limits, in which every kind of fault can strike.</summary>
     public WiredCluster(int nodes, string settings) : this(nodes, $"{SmallLimits}\n{settings}", new Machine())
@@ -27,6 +28,7 @@ internal sealed class WiredCluster : IDisposable
     public WiredCluster(int founders, string settings, Machine machine)
     {
         _machine = machine;
+        _nextIndex = founders;
         _nodes = [.. Enumerable.Range(0, founders).Select(NodeAt)];
         var names = string.Join(", ", Nodes.Select(n => n.Name));
         var seeds = string.Join(", ", Nodes.Select(n => $"\"{n.Address}\""));
@@ -42,11 +44,18 @@ internal sealed class WiredCluster : IDisposable
     /// <summary>Adds a node that is no founder. It has yet to start, join and be put in service.</summary>
     public WiredNode Add()
     {
-        var node = NodeAt(_nodes.Length);
+        var node = NodeAt(_nextIndex++);
         node.Settings = _settings;
         node.IsInService = false;
         _nodes = [.. _nodes, node];
         return node;
+    }
+
+    /// <summary>Disposes of a node that has left. Its name is not used again.</summary>
+    public void Remove(WiredNode node)
+    {
+        _nodes = Array.FindAll(_nodes, other => other != node);
+        node.Dispose();
     }
 
     public Task StartAsync() => Task.WhenAll(Nodes.Select(n => n.StartAsync()));
@@ -65,8 +74,9 @@ internal sealed class WiredCluster : IDisposable
     // Clients and administrators have wires of their own, to which nothing happens.
     private Wire WireTo(int node, int fromPort)
     {
-        if (Nodes.Count == 1) return Wire.Whole;
-        var socket = Sockets.Between(fromPort, Nodes[node].Address.Port);
+        var target = Array.Find(_nodes, other => other.Index == node);
+        if (target is null || Nodes.Count == 1) return Wire.Whole;
+        var socket = Sockets.Between(fromPort, target.Address.Port);
         var dialler = Nodes.FirstOrDefault(other => other.Holds(socket));
         return dialler is null ? Wire.Whole : new Wire(LaneOf(dialler.Index, node), LaneOf(node, dialler.Index));
     }
@@ -88,6 +98,9 @@ internal sealed record Machine
 
     /// <summary>Gets the node's name and each line of its log.</summary>
     public Action<string, string>? OnLog { get; init; }
+
+    /// <inheritdoc cref="HostProcess.KeepsOutput"/>
+    public bool KeepsOutput { get; init; } = true;
 }
 
 /// <summary>One node of a <see cref="WiredCluster"/>, with what can happen to its machine.</summary>
@@ -103,6 +116,7 @@ internal sealed class WiredNode : IDisposable
         Index = index;
         _machine = machine;
         _host.OnLine = line => machine.OnLog?.Invoke(Name, line);
+        _host.KeepsOutput = machine.KeepsOutput;
         _host.LinkLogTo(HostProcess.StandardOutput);
         _door = new Door(_host.Address) { WireFromPort = wireFromPort };
         Address = NodeAddress.Parse($"127.0.0.1:{_door.Port}");

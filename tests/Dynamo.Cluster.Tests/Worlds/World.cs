@@ -124,17 +124,7 @@ internal sealed class World : IAsyncDisposable
 
     private async Task SetUpAsync(Tenant? tenant)
     {
-        foreach (var (bucket, options) in _history.Buckets)
-        {
-            var conflicts = options.Conflicts == ConflictMode.LastWriteWins ? "last-write-wins" : "siblings";
-            var patch = new { r = options.Quorum.R, w = options.Quorum.W, conflicts, ttlMs = options.TtlMs };
-            (await _commands.SendAsync(HttpMethod.Patch, $"/admin/buckets/{bucket}", patch)).OrThrow();
-        }
-        if (_draw.HasRegisters)
-            (await _commands.RunAsync(["admin", "bucket", Workload.Registers, "--linearizable", "on"])).OrThrow();
-        var declaration = new { path = "term", sortPath = "write", sortType = "number" };
-        var index = $"/admin/buckets/{IndexUser.Bucket}/indexes/{IndexUser.Name}";
-        (await _commands.SendAsync(HttpMethod.Put, index, declaration)).OrThrow();
+        await WorkloadBuckets.DeclareAsync(_commands, _history.Buckets);
         await Task.WhenAll(_catalog.SetUpAsync(Limit), _data.ImportAsync(), tenant?.SetUpAsync() ?? Task.CompletedTask);
         if (_draw is { HasBlobs: true, Engine: "rocksdb" })
             Assert.NotEmpty(_cluster.Nodes.SelectMany(node => Directory.GetFiles(node.DataDir, "*.blob")));
