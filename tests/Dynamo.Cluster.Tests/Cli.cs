@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
@@ -23,6 +24,9 @@ public sealed class Cli : IDisposable
     // `dynamo up` lets the nodes serve HTTP so many ports above.
     public const int HttpPorts = 1000;
     private readonly string _folder = Directory.CreateTempSubdirectory("dynamo-cluster-test-").FullName;
+
+    // The commands that are awaited, by process id.
+    private readonly ConcurrentDictionary<int, Process> _running = [];
 
     public string Folder => _folder;
 
@@ -52,12 +56,20 @@ public sealed class Cli : IDisposable
     /// <summary>Runs lines of a shell as a user who pastes them; it ends at the first that fails.</summary>
     public Task<Outcome> PasteAsync(string lines) => RunAsync(Start(["-ec", lines], "bash"));
 
-    private static async Task<Outcome> RunAsync(Process started)
+    private async Task<Outcome> RunAsync(Process started)
     {
         using var process = started;
+        _running[process.Id] = process;
         using var limit = new CancellationTokenSource(Limit);
         var (output, errors) = (process.StandardOutput.ReadToEndAsync(limit.Token), process.StandardError.ReadToEndAsync(limit.Token));
-        await process.WaitForExitAsync(limit.Token);
+        try
+        {
+            await process.WaitForExitAsync(limit.Token);
+        }
+        finally
+        {
+            _running.TryRemove(process.Id, out _);
+        }
         return new Outcome(process.ExitCode, await output, await errors);
     }
 
@@ -182,6 +194,7 @@ public sealed class Cli : IDisposable
 
     public void Dispose()
     {
+        foreach (var command in _running.Keys) Kill(command);
         foreach (var process in Processes().Concat(Processes("east")).Concat(Processes("west"))) Kill(process);
         Directory.Delete(_folder, recursive: true);
     }
