@@ -30,6 +30,9 @@ public sealed class Tenant(
     private readonly List<Violation> _found = [];
     private int _requests;
 
+    /// <summary>Of the feeds of its buckets.</summary>
+    public TimeSpan Retention { get; init; } = TimeSpan.FromHours(1);
+
     public IEnumerable<Violation> Violations => _found.Take(3);
 
     /// <summary>Call before the faults begin.</summary>
@@ -37,7 +40,7 @@ public sealed class Tenant(
     {
         foreach (var bucket in Buckets)
         {
-            await admin.SetFeedAsync(contact(), bucket, TimeSpan.FromHours(1), Timeout);
+            await admin.SetFeedAsync(contact(), bucket, Retention, Timeout);
             await owner.PutAsync(new("k", bucket), new byte[1], DynamoContext.None);
         }
         await SetAsync(Named, AccessRight.Write);
@@ -87,7 +90,8 @@ public sealed class Tenant(
 
     private async Task TryAsync(string bucket)
     {
-        var (key, (min, max)) = (new DynamoKey($"k{++_requests}", bucket), _rights.GetValueOrDefault(bucket));
+        var key = new DynamoKey($"{workload.Prefix}k{++_requests}", bucket);
+        var (min, max) = _rights.GetValueOrDefault(bucket);
         var (verb, needed, request) = Send(key);
         if (needed == AccessRight.Write && max < needed) _forbiddenWrites.Add(key);
         try
