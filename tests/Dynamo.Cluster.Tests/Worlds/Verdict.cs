@@ -18,6 +18,9 @@ internal sealed record Verdict(
     // The limits of a key that the workload may exceed: its siblings' bytes, and the races of one conditional write.
     private static readonly string[] StatedLimits = ["dynamo.limits.record-bytes", "changed during each of"];
 
+    // A mirror turns its own feed off now and then, and judges each expired cursor itself.
+    private static readonly string[] FeedIsOff = ["because the feed was turned off", "has no feed"];
+
     public bool HasPassed => Faults.Count == 0 && Unjudged.Count == 0;
 
     public bool IsJudged => Faults.Count > 0 || Unjudged.Count == 0;
@@ -61,5 +64,6 @@ internal sealed record Verdict(
         from o in requests
         where o is { Ending: Ending.Unknown or Ending.NoEffect, Error: not null }
         where !StatedLimits.Any(limit => o.Error!.Contains(limit, StringComparison.Ordinal))
+        where o.Verb != Verb.Watch || !FeedIsOff.Any(text => o.Error!.Contains(text, StringComparison.Ordinal))
         select new Failure($"{o.Verb} {o.Key}", o.Start, o.End, Failure.ClassOf(o.Error!), o.Error!) { Request = o };
 }

@@ -125,6 +125,16 @@ public sealed class VerdictTests
         Assert.Equal(Failed, ResultWith(_ => Idle));
     }
 
+    [Theory]
+    [InlineData("bucket default has no feed: turn it on", Passed)]
+    [InlineData("the cursor of bucket default has expired, because the feed was turned off", Passed)]
+    [InlineData(Timeout, Failed)]
+    public void A_watch_may_fail_only_because_its_feed_was_turned_off(string error, string result)
+    {
+        _history.Begin(new Operation(Verb.Watch, new Key(Workload.Plain, "")) { Error = error });
+        Assert.Equal(result, ResultWith(_ => Idle));
+    }
+
     private void SlowNeighbour(double start) => Request(start, start + 0.4, error: null, "other");
 
     private void Request(double start, double end, string? error, string name = "key")
