@@ -61,7 +61,7 @@ part() {
   mkdir -p "$results"
   if "${@:2}" >"$log" 2>&1 </dev/null; then
     echo "== $1 passed in $((SECONDS - began)) s"
-    grep -E '^(Passed!|Skipped!|skipped:|searching |[0-9]+ (runs|worlds),|[0-9]+ of [0-9]+ cases)' "$log" || true
+    grep -E '^(Passed!|Skipped!|skipped:|endurance:|searching |[0-9]+ (runs|worlds),|[0-9]+ of [0-9]+ cases)' "$log" || true
   else
     touch "$results/$1.failed"
     echo "== $1 FAILED after $((SECONDS - began)) s"

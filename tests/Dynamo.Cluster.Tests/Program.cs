@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Dynamo.Cluster.Tests.Endurance;
 using Dynamo.Cluster.Tests.Faults;
 using Dynamo.Cluster.Tests.Worlds;
 using Dynamo.Tests.Checker;
@@ -31,6 +32,8 @@ public static class Program
             seed, nodes, rounds, seconds, atOnce, workers, keys, pause, resend, settings, kinds,
         };
         command.Subcommands.Add(WorldCommand.Create());
+        var endurance = EnduranceCommand.Create();
+        command.Subcommands.Add(endurance);
         command.SetAction(parsed => RunAsync(parsed.GetValue(nodes), parsed.GetValue(settings)!, parsed.GetValue(rounds), usual with
         {
             Seed = parsed.GetValue(seed),
@@ -42,7 +45,10 @@ public static class Program
             ResendsPuts = parsed.GetValue(resend),
             Kinds = parsed.GetValue(kinds) is { Length: > 0 } named ? [.. FaultKind.All.Where(k => named.Contains(k.Name))] : usual.Kinds,
         }));
-        return command.Parse(args).InvokeAsync();
+        var line = command.Parse(args);
+        var invocation = new InvocationConfiguration();
+        if (line.CommandResult.Command == endurance) invocation.ProcessTerminationTimeout = EnduranceCommand.CleanUpTime;
+        return line.InvokeAsync(invocation);
     }
 
     private static Option<int> Number(string name, int usual, string description) => new(name) { Description = description, DefaultValueFactory = _ => usual };

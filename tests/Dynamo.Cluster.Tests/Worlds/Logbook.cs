@@ -49,6 +49,13 @@ internal sealed class Logbook
         if (!holds) Violations.Enqueue(new(rule, $"at {Now:0.000} s, {violation}"));
     }
 
+    /// <summary>Records a failed request that is not in the workload's history.</summary>
+    public void Fail(string subject, double start, DynamoException failure)
+    {
+        var failureClass = failure is DynamoBadRequestException ? FailureClass.Permanent : Failure.ClassOf(failure.Message);
+        Failures.Enqueue(new(subject, start, Now, failureClass, failure.Message));
+    }
+
     /// <summary>Runs a part of the world, and records the exception that ends it.</summary>
     /// <returns>False if the part has failed.</returns>
     public async Task<bool> TryAsync(string part, Func<Task> run)

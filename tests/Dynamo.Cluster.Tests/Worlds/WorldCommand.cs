@@ -19,14 +19,8 @@ internal static class WorldCommand
         {
             Description = "NAME=VALUE: replaces a drawn value, such as cpus=32 or faults=none; repeatable.",
         };
-        var programs = new Option<DirectoryInfo>("--programs")
-        {
-            Description = "The folder of the programs under test. Default: DYNAMO_PROGRAMS, or else this build.",
-        }.AcceptExistingOnly();
-        var previous = new Option<DirectoryInfo>("--previous")
-        {
-            Description = "The folder of the programs that an upgrade starts from. Default: DYNAMO_OLD_PROGRAMS.",
-        }.AcceptExistingOnly();
+        var programs = ProgramsOption();
+        var previous = PreviousOption();
         var keep = new Option<string>("--keep")
         {
             Description = "The folder for the history, logs and settings of each world that does not pass.",
@@ -57,7 +51,18 @@ internal static class WorldCommand
         return command;
     }
 
-    private static void Choose(string variable, DirectoryInfo? folder)
+    public static Option<DirectoryInfo> ProgramsOption() => new Option<DirectoryInfo>("--programs")
+    {
+        Description = "The folder of the programs under test. Default: DYNAMO_PROGRAMS, or else this build.",
+    }.AcceptExistingOnly();
+
+    public static Option<DirectoryInfo> PreviousOption() => new Option<DirectoryInfo>("--previous")
+    {
+        Description = "The folder of the programs that an upgrade starts from. Default: DYNAMO_OLD_PROGRAMS.",
+    }.AcceptExistingOnly();
+
+    /// <summary>Sets the variable, if the command line has named a folder.</summary>
+    public static void Choose(string variable, DirectoryInfo? folder)
     {
         if (folder is not null) Environment.SetEnvironmentVariable(variable, folder.FullName);
     }
