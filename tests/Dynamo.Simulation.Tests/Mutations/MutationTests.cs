@@ -137,5 +137,5 @@ public sealed class MutationTests(ITestOutputHelper output)
     }
 
     private static string RulesPage([CallerFilePath] string here = "") =>
-        Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "internals", "rules.md");
+        Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "..", "docs", "internals", "rules.md");
 }
