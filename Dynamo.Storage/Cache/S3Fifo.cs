@@ -17,7 +17,7 @@ internal enum CacheCause
 
 /// <summary>
 /// Encoded records, evicted by S3-FIFO (Yang et al., SOSP 2023). A new record enters a small queue, and moves on to the
-/// main queue only if it is used again, so an import or a scan evicts no hot record. The slot of a record that the small
+/// main queue only if it is read twice, so an import or a scan evicts no hot record. The slot of a record that the small
 /// queue has dropped remains for a while as its ghost, and keeps counting. Not thread-safe.
 /// </summary>
 internal sealed class S3Fifo : IDisposable
@@ -85,7 +85,7 @@ internal sealed class S3Fifo : IDisposable
             return;
         }
 
-        var uses = UsesAfter(cause, slot, key.Token);
+        var uses = UsesAfter(cause, slot, key);
         if (EntryOf(slot, key) is { Exists: true } entry && entry.Size >= needed)
         {
             entry.Write(entry.Size, key, digest, record);
@@ -118,11 +118,13 @@ internal sealed class S3Fifo : IDisposable
 
     private static byte OneMore(byte uses) => (byte)Math.Min(uses + 1, MaxUses);
 
-    // A first write is no use, so a record that is written and read back once does not reach the main queue.
-    private byte UsesAfter(CacheCause cause, in Slot slot, Token token)
+    // Only reads are uses. An import reads each key before it writes it, and a feed's consumer may read it afterwards.
+    private byte UsesAfter(CacheCause cause, in Slot slot, StorageKey key)
     {
-        if (!slot.IsOf(token) || !IsKnown(slot)) return cause == CacheCause.Read ? (byte)1 : (byte)0;
-        return cause == CacheCause.Preload ? slot.Uses : OneMore(slot.Uses);
+        var isKnown = slot.IsOf(key.Token) && IsKnown(slot);
+        var wasAbsent = EntryOf(slot, key) is { Exists: true, Record.IsEmpty: true };
+        var uses = isKnown && !wasAbsent ? slot.Uses : (byte)0;
+        return cause == CacheCause.Read ? OneMore(uses) : uses;
     }
 
     // Until the main queue is full it takes every record, so data that fits is cached as soon as it is written.

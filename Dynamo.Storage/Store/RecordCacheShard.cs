@@ -51,7 +51,7 @@ internal sealed class RecordCacheShard(long recordBytes, long digestBytes) : IDi
         lock (_lock)
         {
             if (_isDisposed || VersionOf(key) != version) return;
-            _digests.Put(key, digest, isRead: cause == CacheCause.Read);
+            _digests.Put(key, digest, isRead: cause == CacheCause.Read && digest != 0);
             if (!record.IsEmpty || digest == 0) _records.Put(key, digest, record, cause);
         }
     }

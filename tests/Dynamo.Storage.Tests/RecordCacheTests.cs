@@ -91,9 +91,10 @@ public sealed class RecordCacheTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void An_import_leaves_the_hot_records_and_their_digests(bool isPreloaded)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void An_import_leaves_the_hot_records_and_their_digests(bool isPreloaded, bool isRead)
     {
         foreach (var key in KeysOf("old", 2 * KeysOfLarge)) _large.Update(key, 1, Row);
         var hot = KeysOf("hot", KeysOfLarge / 8);
@@ -102,21 +103,29 @@ public sealed class RecordCacheTests : IDisposable
         foreach (var key in KeysOf("new", 10 * KeysOfLarge))
         {
             if (isPreloaded) _large.Fill(key, _large.VersionOf(key), 0, [], CacheCause.Preload);
+            if (isRead) _large.Fill(key, _large.VersionOf(key), 0, [], CacheCause.Read);
             _large.Peek(key);
             _large.Update(key, 1, Row);
+            if (isRead) Read(key);
         }
 
         Assert.Equal(hot.Length, hot.Count(_large.Has));
         Assert.Equal(hot.Length, hot.Count(key => _large.FindDigest(key) == 1));
     }
 
-    [Fact]
-    public void A_scan_leaves_the_hot_records()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_scan_leaves_the_hot_records(bool overwrites)
     {
         var hot = KeysOf("hot", KeysOfLarge / 8);
         for (var round = 0; round < 4; round++) Array.ForEach(hot, Read);
 
-        Array.ForEach(KeysOf("scanned", 10 * KeysOfLarge), Read);
+        foreach (var key in KeysOf("scanned", 10 * KeysOfLarge))
+        {
+            Read(key);
+            if (overwrites) _large.Update(key, 2, Row);
+        }
 
         Assert.All(hot, key => Assert.True(_large.Has(key)));
     }
