@@ -41,6 +41,7 @@ public static class StorageEngines
         var disk = settings.Sqlite;
         var memory = settings.Memory with { MaxQueueBytes = disk.QueueBytes };
         var folder = new DataFolder(disk.DataDir, memory with { CompactionRate = settings.CompactionRate });
+        var caches = memory.Within(MachineMemory.Current);
         options = options with
         {
             IsDurable = true,
@@ -52,8 +53,8 @@ public static class StorageEngines
             MaxCommit = (disk.CommitWrites, Math.Min(disk.CommitBytes, memory.CommitBytes)),
             MaxQueue = (disk.QueueWrites, memory.QueueBytes),
             ReserveBytes = settings.ReserveBytes,
-            CacheBytes = memory.RecordCacheBytes,
-            DigestCacheBytes = memory.DigestCacheBytes,
+            CacheBytes = caches.RecordCacheBytes,
+            DigestCacheBytes = caches.DigestCacheBytes,
             ReadThreads = memory.ReadThreads,
         };
         var backend = DiskBackend.Open(folder, options);

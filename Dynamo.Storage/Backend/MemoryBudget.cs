@@ -67,6 +67,9 @@ internal readonly record struct MemoryBudget(long Bytes)
 
     public long CommitBytes => Bytes / 128;
 
+    /// <summary>For memory that is allocated at the start: a node starts even if its budget exceeds the machine.</summary>
+    public MemoryBudget Within(MachineMemory machine) => this with { Bytes = Math.Min(Bytes, Math.Max(Min, machine.Bytes)) };
+
     private long MaxFileBytes => Math.Clamp(DiskBytes / 80, 1 << 20, 64 << 20);
 
     // All three caches. In a small budget they take their quarter although the rest could need more.

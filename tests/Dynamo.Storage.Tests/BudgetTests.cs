@@ -73,6 +73,18 @@ public sealed class BudgetTests
     }
 
     [Fact]
+    public async Task A_store_opens_with_a_budget_far_above_the_machine()
+    {
+        using var folder = new StoreFolder();
+        var settings = new StorageSettings("rocksdb", StoreFolder.Settings with { DataDir = folder.Data });
+
+        using var store = StorageEngines.Open(settings with { MemoryBytes = 1L << 40 }, "c", new NodeId("n1"));
+        await store.NameAsync("name", [7]);
+
+        Assert.Equal([7], store.GetMeta("name"));
+    }
+
+    [Fact]
     public async Task A_compaction_writes_no_faster_than_its_rate()
     {
         using var folder = new StoreFolder();
