@@ -33,6 +33,9 @@ internal sealed class StopSequence(ActorSystem system, IActorRef node, TimeSpan 
     // 'dynamo down' kills a node after ten seconds, and the drain needs some of them.
     private static readonly TimeSpan NoticeTimeout = TimeSpan.FromSeconds(2);
 
+    // The notice tells the peers why the node abstains from reads. A silent peer must not use up the handoff's time.
+    private static readonly TimeSpan NoticeHeadStart = TimeSpan.FromMilliseconds(100);
+
     // A request that has crossed the last hint must still be refused, or it would time out in doubt.
     private static readonly TimeSpan LastRefusals = TimeSpan.FromMilliseconds(100);
 
@@ -54,10 +57,12 @@ internal sealed class StopSequence(ActorSystem system, IActorRef node, TimeSpan 
         {
             TellClients((await DrainAsync()).Owners);
             owners = (await AwaitRequestsAsync()).Owners;
-            var handoff = new StopStep(system, timeout, cancellation);
-            // The notice comes first, because it tells the peers why the node abstains from reads during its handoff.
-            await GiveNoticeAsync(owners);
-            result = await HandOffAsync(handoff, owners);
+            var step = new StopStep(system, timeout, cancellation);
+            var notice = GiveNoticeAsync(owners);
+            await Task.WhenAny(notice, system.Pause(NoticeHeadStart, cancellation));
+            var handoff = HandOffAsync(step, owners);
+            await Task.WhenAll(notice, handoff);
+            result = await handoff;
             // Once more, because a directory from a peer without the notice has erased the first hint.
             TellClients(owners);
             await system.Pause(LastRefusals, cancellation);

@@ -131,6 +131,20 @@ public sealed class StoppedReplicaTests
     });
 
     [Fact]
+    public void A_handoff_beside_a_silent_peer_names_that_peer() => OwnThread.Run(() =>
+    {
+        const string shortTimeout = "dynamo.request { timeout = 600ms, replica-timeout = 200ms }\n";
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3, Overrides: shortTimeout));
+        run.Put(new Key(Workload.Plain, "k"));
+        var stop = SimCluster.RunStopSequenceAsync(run.Nodes[0]);
+        run.Pass(0.4);
+
+        run.Nodes[1].Process.Pause();
+
+        Assert.Contains("n2", run.Await(stop).Reason, StringComparison.Ordinal);
+    });
+
+    [Fact]
     public void A_handoff_during_which_the_ring_is_doubled_fails_cleanly() => OwnThread.Run(() =>
     {
         using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 4));
