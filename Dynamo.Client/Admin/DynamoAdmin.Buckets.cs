@@ -135,7 +135,16 @@ public sealed partial class DynamoAdmin
         var requestTimeout = timeout < DynamoClient.LongestTimeout ? timeout : DynamoClient.LongestTimeout;
         var client = DynamoClient.In(_system, new DynamoClientOptions { Contacts = [contact], Timeout = requestTimeout });
         await using var disposal = client.ConfigureAwait(false);
-        return await DropBucketAsync(contact, client, bucket, timeout, cancellation: cancellation).ConfigureAwait(false);
+        var hasDeleted = false;
+        try
+        {
+            return await DropBucketAsync(contact, client, bucket, timeout, () => hasDeleted = true, cancellation)
+                .ConfigureAwait(false);
+        }
+        catch (DynamoException e) when (hasDeleted && !e.MayHaveTakenEffect)
+        {
+            throw UnfinishedCall.Failure("some keys were deleted and others may remain, so repeat the drop", e);
+        }
     }
 
     /// <summary>Applies all parts of a patch or none, and waits until every reachable node uses them.</summary>
