@@ -49,7 +49,8 @@ internal readonly record struct MemoryBudget(long Bytes)
     /// <summary>Capped, because the write-ahead log grows with it and is replayed after a crash.</summary>
     public long WriteBufferBytes => Math.Min(Spare / 5, 3 * MaxFileBytes);
 
-    public long DigestCacheBytes => Spare / (IsGuest ? 16 : 32);
+    /// <summary>A small budget keeps a larger share, because one missing digest sends its whole batch to a reader.</summary>
+    public long DigestCacheBytes => Math.Clamp(64 << 20, Spare / 32, Spare / 16);
 
     /// <summary>What the other caches leave, because a cached record saves far more work than a cached block.</summary>
     public long RecordCacheBytes => CacheBytes - BlockCacheBytes - DigestCacheBytes;

@@ -78,7 +78,7 @@ public sealed class NodeSizingTests
     });
 
     [Theory]
-    [InlineData(512, false, 34, 13, 56)]
+    [InlineData(512, false, 34, 26, 43)]
     [InlineData(4096, false, 333, 125, 2005)]
     [InlineData(32_768, false, 2722, 1021, 19_328)]
     [InlineData(1024, true, 116, 58, 58)]
