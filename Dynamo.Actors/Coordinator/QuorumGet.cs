@@ -103,7 +103,9 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
                 var cause = put.Terms?.Operation is null ? LegacyTexts.NotChecked : LegacyTexts.NotRead;
                 Reply(notMet, Context.Replies.FailureOf(put.Id, notMet) with { Reason = $"{cause}: {notMet.Reason}", IsBeforeWrite = true });
                 break;
-            case (GetRequest { Quorum.Settles: true, IsContextOnly: false }, Outcome.Found found): WriteBackAndReply(found); break;
+            case (GetRequest { Quorum.Settles: true, IsContextOnly: false }, Outcome.Found found):
+                WriteBackAndReply(found);
+                break;
             case (_, Outcome.Found found): Reply(found, ReplyOf(found, Context.Clock.NowMs)); break;
             case (_, Outcome.NotMet notMet) when AllowsStale: ReadStale(notMet); break;
             case (GetRequest { Stale: StaleReads.AsBucket }, Outcome.NotMet notMet):

@@ -18,8 +18,9 @@ internal sealed record BegunReads(ReadBatch Batch, ImmutableArray<ReadAnswer> An
 
     public ReadOnlySpan<ReadItem> Rest => Batch.Items.AsSpan()[Answers.Length..];
 
-    public KeyRead[] KeysLeft() =>
-        [.. Batch.Items.Skip(Answers.Length).Select(item => new KeyRead(new RecordKey(item.Key, item.HintFor), item.DigestOnly))];
+    public KeyRead[] KeysLeft() => [.. Batch.Items.Skip(Answers.Length).Select(KeyOf)];
+
+    private static KeyRead KeyOf(ReadItem item) => new(new RecordKey(item.Key, item.HintFor), item.DigestOnly);
 }
 
 /// <summary>Answers batches of reads from a store.</summary>
@@ -80,7 +81,8 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
     {
         var (before, after) = (reads.Gaps, engine.Gaps);
         if (!isWitness || (before.IsEmpty && after.IsEmpty)) return new ReadAnswers(answers);
-        return new ReadAnswers([.. reads.Batch.Items.Zip(answers, (item, answer) => Counts(item) ? answer : ReadAnswer.Failed)]);
+        var counted = reads.Batch.Items.Zip(answers, (item, answer) => Counts(item) ? answer : ReadAnswer.Failed);
+        return new ReadAnswers([.. counted]);
 
         bool Counts(ReadItem item) => item.HintFor is not null
             || (Completeness.Counts(before, item.Key.Token) && Completeness.Counts(after, item.Key.Token));

@@ -72,7 +72,9 @@ internal sealed class ReplicaReader : UntypedActor
             case WhileRefusing(KeysRequest asked): List(asked, refusesWrites: true); break;
             case ItemsRequest asked: Query(asked, refusesWrites: false); break;
             case WhileRefusing(ItemsRequest asked): Query(asked, refusesWrites: true); break;
-            case WhileRefusing(BegunReads reads): Sender.Tell(_reads.Finish(reads, _damaged) with { RefusesWrites = true }); break;
+            case WhileRefusing(BegunReads reads):
+                Sender.Tell(_reads.Finish(reads, _damaged) with { RefusesWrites = true });
+                break;
             // A failed commit may come back when the store reopens, so a failed store cannot prove that a bucket is empty.
             case HeldKeysRequest { Purpose: HeldKeysPurpose.ProveEmpty } when _engine.Failure is { } failure:
                 Sender.Tell(new AdminRefused($"the store of node {_self} has failed: {failure}"));

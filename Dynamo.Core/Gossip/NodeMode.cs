@@ -13,7 +13,9 @@ internal enum StopStage
     /// <summary>The node is drained for the rest of its life.</summary>
     Draining,
 
-    /// <summary>The node stores only what anti-entropy brings, so that its peers can get all its records. No read quorum counts it.</summary>
+    /// <summary>
+    /// The node stores only what anti-entropy brings, so that its peers can get all its records. No read quorum counts it.
+    /// </summary>
     HandingOff,
 }
 

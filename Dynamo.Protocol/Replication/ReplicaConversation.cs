@@ -73,7 +73,7 @@ public enum WriteOutcome : byte
     /// <summary>Stored, and on disk.</summary>
     Synced = 1,
 
-    /// <summary>Not acknowledged: the replica refused it, or its commit failed or timed out. It may be stored all the same.</summary>
+    /// <summary>The replica refused it, or its commit failed or timed out. It may be stored all the same.</summary>
     Refused = 2,
 }
 

@@ -29,7 +29,9 @@ internal sealed class DigestCache(long bytes) : IDisposable
         return set[0].Digest;
     }
 
-    /// <summary>A new key evicts the last entry of a full set. Only a read moves it to the front, so an import evicts few.</summary>
+    /// <summary>
+    /// A new key evicts the last entry of a full set. Only a read moves it to the front, so an import evicts few digests.
+    /// </summary>
     public void Put(StorageKey key, ulong digest, bool isRead)
     {
         var fingerprint = FingerprintOf(key);

@@ -118,7 +118,8 @@ public sealed class MemoryBoundTests(ITestOutputHelper output)
     // The program's own files. The kernel drops their pages before a container runs out of memory.
     private static long FileMiB(Cli dynamo)
     {
-        var line = File.ReadLines($"/proc/{dynamo.Processes()[0]}/status").Single(line => line.StartsWith("RssFile:", StringComparison.Ordinal));
+        var status = File.ReadLines($"/proc/{dynamo.Processes()[0]}/status");
+        var line = status.Single(line => line.StartsWith("RssFile:", StringComparison.Ordinal));
         return long.Parse(line["RssFile:".Length..^"kB".Length]) >> 10;
     }
 

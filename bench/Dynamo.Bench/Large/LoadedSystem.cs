@@ -239,8 +239,9 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     public Task<Throughput> RunSkewedForAsync(TimeSpan time, Func<string, Task> operation)
     {
         var (end, chooser) = (Task.Delay(time, cancellation), new KeyChooser(Distribution.Zipfian, user: 0, users: 1));
-        return RunAsync(
-            InFlight, () => end.IsCompleted ? null : (int)chooser.Next(Random.Shared, Keys), key => operation(DataSet.KeyOf(key)));
+        return RunAsync(InFlight, NextKey, key => operation(DataSet.KeyOf(key)));
+
+        int? NextKey() => end.IsCompleted ? null : (int)chooser.Next(Random.Shared, Keys);
     }
 
     /// <summary>Measures the time and the CPU of a task that makes so many operations.</summary>

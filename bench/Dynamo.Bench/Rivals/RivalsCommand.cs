@@ -65,7 +65,8 @@ internal static class RivalsCommand
     private static Build[] BuildsOf(string? folders, int memoryMiB)
     {
         var builds = Build.ParseAll(folders);
-        return [.. builds.Select(build => build with { Label = builds.Count > 1 ? build.Label : null, MemoryMiB = memoryMiB })];
+        if (builds is [var only]) builds = [only with { Label = null }];
+        return [.. builds.Select(build => build with { MemoryMiB = memoryMiB })];
     }
 
     private static void CheckChartPath(string path)
