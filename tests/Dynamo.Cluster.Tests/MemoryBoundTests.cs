@@ -61,7 +61,7 @@ public sealed class MemoryBoundTests(ITestOutputHelper output)
     {
         using var dynamo = new Cli();
         var heapLimit = hasHeapLimit ? $"DOTNET_GCHeapHardLimit={((long)budgetMiB << 20) / 4 * 3:x}" : "";
-        // The collector has its default size of the youngest generation, as in a service or a container.
+        // The collector has its default size of the youngest generation. With the larger one of `up`, a node can exceed 512 MiB.
         var up = await dynamo.PasteAsync($"""
             DOTNET_GCgen0size=0 {heapLimit} '{dynamo.Program}' up --nodes 1 --detach --port {Cli.FreePorts(1)} \
               --set dynamo.memory={budgetMiB}MiB
