@@ -99,6 +99,7 @@ public abstract class ClientTest : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pe
             RefreshInterval = Given.Long,
             // The nodes respond when the test gets to it.
             AvoidsSlowNodes = false,
+            HedgeBudget = 0,
         };
     }
 

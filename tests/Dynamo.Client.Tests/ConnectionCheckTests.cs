@@ -15,7 +15,7 @@ public sealed class ConnectionCheckTests(Peers peers) : ClientTest(peers)
     public async Task After_a_new_connection_a_node_gets_requests_only_if_it_is_of_the_same_cluster(string name, bool isServed)
     {
         using var system = NewSystem();
-        await using var dynamo = await ConnectInAsync(system, options => options with { HedgeBudget = 0 });
+        await using var dynamo = await ConnectInAsync(system);
         var (swapped, gossiper, events) = (Walk[^1], CreateTestProbe(), CreateTestProbe());
         Play(swapped, NodePaths.Gossiper, gossiper);
         system.EventStream.Subscribe(events, typeof(DisassociatedEvent));

@@ -96,7 +96,7 @@ public sealed partial class OverwriteTests
     [Fact]
     public async Task The_client_of_a_node_lets_small_overwrites_overlap()
     {
-        await using var dynamo = await ConnectAsync(options => options with { HedgeBudget = 0, IsNodeOwned = true });
+        await using var dynamo = await ConnectAsync(options => options with { IsNodeOwned = true });
         foreach (var node in Walk) Play(node, NodePaths.Coordinator, TestActor);
         _ = dynamo.TryOverwriteAsync("cart", Value);
         ExpectMsg<ClientBatch>(Given.Long);

@@ -76,7 +76,7 @@ public sealed partial class OverwriteTests(Peers peers) : ClientTest(peers)
 
     private async Task<DynamoClient> ConnectToTestAsync()
     {
-        var dynamo = await ConnectAsync(options => options with { HedgeBudget = 0 });
+        var dynamo = await ConnectAsync();
         foreach (var node in Walk) Play(node, NodePaths.Coordinator, TestActor);
         return dynamo;
     }
