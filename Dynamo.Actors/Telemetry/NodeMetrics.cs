@@ -18,11 +18,27 @@ public static class NodeMetrics
     /// <summary>Has a series per bucket, and HTTP callers choose the buckets' names. So nodes drop this instrument.</summary>
     internal const string Dropped = Client.Telemetry.DatabaseConventions.OperationDuration;
 
+    /// <summary>Room for the few series of a runtime's instrument, such as one for each generation of the heap.</summary>
+    private const int FewSeries = 16;
+
+    // Instruments whose names begin so have no labels, or a few fixed ones.
+    private static readonly string[] WithFewSeries =
+    [
+        "dynamo.anti_entropy.", "dynamo.memory.", "dynamo.partitions.", "dynamo.store.", "dynamo.transfers.",
+        "dynamo.remoting.bytes.", "dynamo.remoting.frames.", "dynamo.remoting.receives", "dynamo.remoting.sends",
+        "dotnet.gc.", "dotnet.jit.", "dotnet.process.", "dotnet.thread_pool.",
+    ];
+
     /// <summary>Null: OpenTelemetry's SDK is on.</summary>
     internal static string? WhyNotExported =>
         bool.TryParse(Environment.GetEnvironmentVariable("OTEL_SDK_DISABLED"), out var isDisabled) && isDisabled
             ? "OTEL_SDK_DISABLED is true, so /metrics is empty and nothing is exported: unset it for this process"
             : null;
+
+    /// <summary>OpenTelemetry allocates room for 2,000 series of each instrument, which would take 25 MB in all.</summary>
+    /// <returns>Null: the instrument keeps that default.</returns>
+    internal static int? MaxSeriesOf(string instrument) =>
+        WithFewSeries.Any(prefix => instrument.StartsWith(prefix, StringComparison.Ordinal)) ? FewSeries : null;
 
     private static readonly Meter Meter = new(MeterName, ProductVersion.Text);
 

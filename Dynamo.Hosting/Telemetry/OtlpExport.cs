@@ -25,7 +25,8 @@ internal sealed class OtlpExport(DynamoSettings settings, NodeLoggers loggers) :
     {
         _parts.Add(new ExportFailures(loggers.CreateLogger<OtlpExport>(), settings.Telemetry.OtlpEndpoint!));
         var meters = Sdk.CreateMeterProviderBuilder().ConfigureResource(Describe).AddMeter(NodeMetrics.Meters)
-            .AddView(NodeMetrics.Dropped, MetricStreamConfiguration.Drop);
+            .AddView(NodeMetrics.Dropped, MetricStreamConfiguration.Drop)
+            .AddView(instrument => NodeMetrics.MaxSeriesOf(instrument.Name) is { } max ? new() { CardinalityLimit = max } : null);
         _parts.Add(_metrics = meters.AddOtlpExporter((otlp, reader) =>
         {
             Set(otlp, "v1/metrics");

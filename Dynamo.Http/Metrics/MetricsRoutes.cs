@@ -18,6 +18,7 @@ internal static class MetricsRoutes
         .ConfigureResource(resource => resource.AddService("dynamo", serviceVersion: ProductVersion.Text, serviceInstanceId: node))
         .AddMeter(NodeMetrics.Meters)
         .AddView(NodeMetrics.Dropped, MetricStreamConfiguration.Drop)
+        .AddView(instrument => NodeMetrics.MaxSeriesOf(instrument.Name) is { } max ? new() { CardinalityLimit = max } : null)
         .AddPrometheusExporter()
         .Build());
 

@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.RegularExpressions;
+using Dynamo.Actors.Telemetry;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 
@@ -19,12 +20,12 @@ public sealed partial class MetricsTests
         await node.InitializeAsync();
         // The client's are made with its first request.
         await node.GetAsync("/buckets/b/keys/k");
-        var published = new ConcurrentDictionary<string, bool>();
+        var published = new ConcurrentDictionary<string, string>();
         using (var listener = new MeterListener())
         {
             listener.InstrumentPublished = (instrument, _) =>
             {
-                if (instrument.Meter.Name.StartsWith("Dynamo", StringComparison.Ordinal)) published[NameOf(instrument)] = true;
+                if (instrument.Meter.Name.StartsWith("Dynamo", StringComparison.Ordinal)) published[NameOf(instrument)] = instrument.Name;
             };
             listener.Start();
         }
@@ -32,8 +33,14 @@ public sealed partial class MetricsTests
         await node.DisposeAsync();
         folder.Delete(recursive: true);
 
-        var table = Row().Matches(await File.ReadAllTextAsync(Docs())).SelectMany(row => Name().Matches(row.Value).Select(m => m.Value)).ToArray();
+        var page = await File.ReadAllTextAsync(Docs());
+        var table = Row().Matches(page).SelectMany(row => Name().Matches(row.Value).Select(m => m.Value)).ToArray();
         Assert.Equal(published.Keys.Order(), table.Order());
+        // The exporter merges the series beyond an instrument's limit, so one with labels keeps the default.
+        var labelled = LabelledRow().Matches(page).SelectMany(row => Name().Matches(row.Value)).Select(name => name.Value).ToArray();
+        Assert.Contains("dynamo_hints_owed", labelled);
+        Assert.All(labelled, name => Assert.Null(NodeMetrics.MaxSeriesOf(published[name])));
+        Assert.DoesNotContain("otel_metric_overflow", shown, StringComparison.Ordinal);
         // The names are made as the exporter makes them.
         Assert.All(Family().Matches(shown), family => Assert.Contains(family.Groups["name"].Value, table));
         Assert.Contains("service_instance_id=\"n1\"", shown, StringComparison.Ordinal);
@@ -86,6 +93,9 @@ public sealed partial class MetricsTests
 
     [GeneratedRegex(@"^\| (`(dynamo|db)_\w+`(, )?)+ \|", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Row();
+
+    [GeneratedRegex(@"^\| (`(dynamo|db)_\w+`(, )?)+ \| \w", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex LabelledRow();
 
     [GeneratedRegex(@"(dynamo|db)_\w+", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Name();
