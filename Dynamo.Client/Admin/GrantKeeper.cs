@@ -10,14 +10,27 @@ namespace Dynamo.Client.Admin;
 /// <summary>Reads and changes the grants through one node, and has every reachable member confirm them.</summary>
 internal sealed class GrantKeeper(NodeQuestions nodes, NodeAddress contact, TimeSpan timeout, CancellationToken cancellation)
 {
+    private const int MaxReads = 10;
+
     private readonly StateSpread _spread = new(nodes, contact, timeout, cancellation);
 
     public static string? WhyUnreadable(ClusterDirectory directory) =>
         directory.IsWhole || directory.State.Level < FeatureLevel.V090
         ? null : "the grants cannot be read, because the cluster's state is too large for one message";
 
-    public async Task<GrantReport> ReadAsync() =>
-        await ReportAsync(await SpreadAsync().ConfigureAwait(false), change: null).ConfigureAwait(false);
+    public async Task<GrantReport> ReadAsync()
+    {
+        var here = await SpreadAsync().ConfigureAwait(false);
+        for (var reads = 1; ; reads++)
+        {
+            var report = await ReportAsync(here, change: null).ConfigureAwait(false);
+            if (reads == MaxReads || !report.Unreached.Except(_spread.Unreached).Any()) return report;
+            // A node that does not confirm these grants may have newer ones, from a concurrent command.
+            var later = await SpreadAsync().ConfigureAwait(false);
+            if (HaveSameGrants(later.State, here.State)) return report;
+            here = later;
+        }
+    }
 
     /// <param name="choose">Gets the newest grants that a reachable node has.</param>
     public Task<GrantReport> ChangeAsync(Func<IEnumerable<Grant>, GrantChange> choose) => CommandSteps.RunAsync(async steps =>
@@ -49,9 +62,11 @@ internal sealed class GrantKeeper(NodeQuestions nodes, NodeAddress contact, Time
     {
         // A confined client's directory hides the grants, so its role must be refused before it is believed.
         await nodes.StatusAsync(contact, timeout, cancellation).ConfigureAwait(false);
-        return await _spread.UntilAsync((a, b) => GrantEntries.HashOf(a.Entries) == GrantEntries.HashOf(b.Entries), timeout)
-            .ConfigureAwait(false);
+        return await _spread.UntilAsync(HaveSameGrants, timeout).ConfigureAwait(false);
     }
+
+    private static bool HaveSameGrants(ClusterState a, ClusterState b) =>
+        GrantEntries.HashOf(a.Entries) == GrantEntries.HashOf(b.Entries);
 
     private async Task SendAsync(GrantChange change)
     {

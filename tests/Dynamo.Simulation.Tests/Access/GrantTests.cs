@@ -2,6 +2,7 @@ using Akka.Configuration;
 using Dynamo.Actors.Access;
 using Dynamo.Actors.Settings;
 using Dynamo.Client;
+using Dynamo.Client.Admin;
 using Dynamo.Core.Access;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Membership;
@@ -67,6 +68,25 @@ public sealed class GrantTests
             AccessRight.None, Assert.Single(run.Await(admin.GrantsAsync(run.Nodes[2].Address, Timeout)).Grants).Right);
 
         IEnumerable<string> Buckets() => run.Await(tenant.FirstSiteAsync(default).AsTask()).State.Buckets.Keys;
+    }
+
+    [Fact]
+    public void A_listing_beside_a_change_names_no_healthy_node_as_unreached()
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        var (granter, reader) = (run.Cluster.Admin("granter"), run.Cluster.Admin("reader"));
+        run.Await(granter.GrantAsync(run.Nodes[0].Address, Own, Timeout));
+
+        var listings = new List<Task<GrantReport>>();
+        for (var i = 0; i < 20; i++)
+        {
+            var change = granter.GrantAsync(run.Nodes[0].Address, Own with { Name = $"bucket{i}" }, Timeout);
+            for (; !change.IsCompleted; run.Pass(0.002)) listings.Add(reader.GrantsAsync(run.Nodes[1].Address, Timeout));
+            run.Await(Task.WhenAll(listings));
+        }
+
+        Assert.NotEmpty(listings);
+        Assert.Empty(run.Await(Task.WhenAll(listings)).SelectMany(listing => listing.Unreached));
     }
 
     [Theory]
