@@ -87,6 +87,8 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
 
     private void Admit(ClientBatch batch)
     {
+        // Admission counts the large puts from here on.
+        using var frame = batch.Frame;
         _context.Node.Routing.Received(_index, batch);
         _clients.Heard(Sender, _context.Now);
         DetectPause();

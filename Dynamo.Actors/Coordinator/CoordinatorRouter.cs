@@ -29,12 +29,17 @@ internal sealed class CoordinatorRouter(IActorRef[] coordinators, CoordinatorRou
             Forward(first, batch);
             return;
         }
-        foreach (var part in batch.Requests.GroupBy(TargetOf)) Forward(part.Key, new ClientBatch([.. part]));
+        // The frame counts until the coordinator of its largest value has taken that.
+        var holder = batch.Frame is null ? first : TargetOf(batch.Requests.MaxBy(ValueBytes)!);
+        foreach (var part in batch.Requests.GroupBy(TargetOf))
+            Forward(part.Key, new ClientBatch([.. part]) { Frame = part.Key == holder ? batch.Frame : null });
 
         // A forwarded get needs a round, and so its key's turn.
         int TargetOf(ClientRequest request) =>
             request is PutRequest or AdoptRequest or { IsForwarded: true } ? routing.ForPut(request.Key.Token) : forReads;
     }
+
+    private static int ValueBytes(ClientRequest request) => request is PutRequest put ? put.Value.Length : 0;
 
     private void Forward(int coordinator, ClientBatch batch)
     {

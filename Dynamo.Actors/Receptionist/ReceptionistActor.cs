@@ -51,8 +51,13 @@ public sealed class ReceptionistActor : UntypedActor
 
     // The actor system of a node that stops or starts is up for a moment without its coordinator. A put that met nobody then would be unanswered, and its client
     // would have to believe that it may have taken effect.
-    private void Refuse(ClientBatch batch, IActorRef client) => client.Tell(new ClientReplies(
-        [.. batch.Requests.Select(r => new RequestFailed(r.Id, FailureKind.WrongNode, $"node {_view?.Self.Name ?? "here"} is stopping or starting"))], _stateHash));
+    private void Refuse(ClientBatch batch, IActorRef client)
+    {
+        batch.Frame?.Dispose();
+        var reason = $"node {_view?.Self.Name ?? "here"} is stopping or starting";
+        var refusals = batch.Requests.Select(request => new RequestFailed(request.Id, FailureKind.WrongNode, reason));
+        client.Tell(new ClientReplies([.. refusals], _stateHash));
+    }
 
     // The protocol's message types are internal to the package; their manifests and binary formats are its public contract.
     private void OnClient(IClusterClientMessage message)

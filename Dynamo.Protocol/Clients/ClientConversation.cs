@@ -8,6 +8,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
+using Dynamo.Remoting;
 
 namespace Dynamo.Protocol;
 
@@ -119,7 +120,12 @@ public sealed record PutTerms(
 
 /// <summary>The requests that gathered for one node while the last batch to it was being sent.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientBatch(ImmutableArray<ClientRequest> Requests) : IWireMessage;
+public sealed record ClientBatch(ImmutableArray<ClientRequest> Requests) : IWireMessage, ICountedMessage
+{
+    internal QueuedFrame? Frame { get; set; }
+
+    QueuedFrame? ICountedMessage.Frame { set => Frame = value; }
+}
 
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record ClientReply(long Id)

@@ -37,7 +37,10 @@ internal sealed class DirectDelivery(ExtendedActorSystem system)
             return false;
         }
         if ((gate is null ? message : gate.Admit(message, read.Sender)) is not { } admitted) return true;
-        ((IActorRef)recipient).Tell(admitted, read.Sender.IsEmpty ? ActorRefs.NoSender : _paths.Resolve(read.Sender));
+        var sender = read.Sender.IsEmpty ? ActorRefs.NoSender : _paths.Resolve(read.Sender);
+        if (kept is not null && admitted is ICountedMessage counted && ClientBacklog.Of(sender) is not null)
+            counted.Frame = new QueuedFrame(InFlightBudget.Of(system), kept.Length, TimeProvider.System);
+        ((IActorRef)recipient).Tell(admitted, sender);
         return true;
     }
 

@@ -6,5 +6,5 @@ namespace Dynamo.Remoting;
 internal static class ClientBacklog
 {
     /// <returns>Unsent bytes; null if the actor is not behind a client's connection.</returns>
-    public static long? Of(IActorRef client) => (client as DirectRef)?.Connection?.ClientBacklog;
+    public static long? Of(IActorRef? client) => (client as DirectRef)?.Connection?.ClientBacklog;
 }

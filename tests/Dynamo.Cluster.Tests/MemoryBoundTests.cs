@@ -13,7 +13,7 @@ public sealed class MemoryBoundTests(ITestOutputHelper output)
     private const int Keys = 1_150_000;
 
     private const int CachedValueBytes = 8 << 10, LargeValueBytes = 1_000_000;
-    private const int LargeValuesPerClient = 32;
+    private const int Clients = 32, LargeValuesPerClient = 32;
 
     [Fact]
     public async Task A_node_stays_within_its_budget_across_a_checkpoint_of_two_tree_layers()
@@ -49,21 +49,19 @@ public sealed class MemoryBoundTests(ITestOutputHelper output)
 
     // A node warns that it can exceed a budget below 512 MiB.
     [Theory]
-    [InlineData(128, 384, 32, false)]
-    [InlineData(128, 384, 8, true)]
-    [InlineData(128, 384, 32, true, Skip = "open fault: the large values of 32 clients exhaust a heap of 96 MiB")]
-    [InlineData(512, 512, 32, false)]
-    [InlineData(512, 512, 32, true)]
-    [InlineData(2048, 2048, 32, false)]
-    [InlineData(2048, 2048, 32, true)]
+    [InlineData(128, 384, false)]
+    [InlineData(128, 384, true)]
+    [InlineData(512, 512, false)]
+    [InlineData(512, 512, true)]
+    [InlineData(2048, 2048, false)]
+    [InlineData(2048, 2048, true)]
     public async Task A_node_with_full_caches_stays_within_its_budget_while_many_clients_send_large_values(
-        int budgetMiB, int maxMiB, int clients, bool hasHeapLimit)
+        int budgetMiB, int maxMiB, bool hasHeapLimit)
     {
         using var dynamo = new Cli();
         var heapLimit = hasHeapLimit ? $"DOTNET_GCHeapHardLimit={((long)budgetMiB << 20) / 4 * 3:x}" : "";
-        // The collector has its default size of the youngest generation. With the larger one of `up`, a node can exceed 512 MiB.
         var up = await dynamo.PasteAsync($"""
-            DOTNET_GCgen0size=0 {heapLimit} '{dynamo.Program}' up --nodes 1 --detach --port {Cli.FreePorts(1)} \
+            {heapLimit} '{dynamo.Program}' up --nodes 1 --detach --port {Cli.FreePorts(1)} \
               --set dynamo.memory={budgetMiB}MiB
             """);
         Assert.True(up.Status == 0, up.Errors);
@@ -77,11 +75,11 @@ public sealed class MemoryBoundTests(ITestOutputHelper output)
         }
         output.WriteLine($"with full caches: peak RSS {PeakMiB(dynamo)} MiB");
         Assert.InRange(PeakMiB(dynamo), budgetMiB / 2, maxMiB);
-        var senders = Enumerable.Range(0, clients).Select(client => SendLargeValuesAsync(contacts, client));
+        var senders = Enumerable.Range(0, Clients).Select(client => SendLargeValuesAsync(contacts, client));
         var served = await Task.WhenAll(senders).WaitAsync(TimeSpan.FromMinutes(3));
         output.WriteLine($"after {served.Sum()} large values: peak RSS {PeakMiB(dynamo)} MiB, files {FileMiB(dynamo)} MiB");
 
-        Assert.InRange(served.Sum(), clients, int.MaxValue);
+        Assert.InRange(served.Sum(), Clients, int.MaxValue);
         Assert.InRange(PeakMiB(dynamo) - FileMiB(dynamo), 0, maxMiB);
         Assert.Equal(0, (await dynamo.RunAsync("get", "0", "--timeout", "30s")).Status);
     }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using Akka.Actor;
 using Dynamo.Client;
 using Dynamo.Remoting;
 
@@ -161,6 +162,27 @@ public sealed class MemoryTests : IAsyncLifetime, IDisposable
         reading.Release();
         Assert.All(await Task.WhenAll(gets), got => Assert.Equal(ValueBytes, got.Values.Single().Length));
         await marker;
+        Until(() => Budget.Used == 0);
+    }
+
+    [Fact]
+    public async Task Large_puts_count_while_they_wait_for_the_coordinator()
+    {
+        using var reading = new SemaphoreSlim(1);
+        _ = RelayAsync(reading);
+        await using var client = await DynamoClient.ConnectAsync(
+            DynamoClientOptions.Parse($"{_relay.LocalEndpoint}") with { Timeout = 2 * Long, AttemptTimeout = 2 * Long });
+        // Raises the client's limit of requests in flight.
+        await Task.WhenAll(Enumerable.Range(0, 1000).Select(i => client.GetAsync($"{i}")));
+        var coordinator = (IInternalActorRef)await _node.Actors.ActorSelection("/user/dynamo/coordinator-n1").ResolveOne(Long);
+
+        coordinator.Suspend();
+        var puts = Enumerable.Range(0, 30).Select(i => client.PutAsync($"{i}", new byte[ValueBytes], DynamoContext.None)).ToArray();
+        Until(() => Budget.Used > (Budget.Limit / 2) - ValueBytes);
+        Assert.InRange(Budget.Used, 0, Budget.Limit);
+
+        coordinator.Resume();
+        await Task.WhenAll(puts);
         Until(() => Budget.Used == 0);
     }
 

@@ -37,6 +37,17 @@ public sealed class InFlightBudgetTests
     }
 
     [Fact]
+    public void A_frame_that_no_actor_takes_stops_counting()
+    {
+        using var frame = new QueuedFrame(_budget, (int)MiB, _clock);
+        Assert.Equal(MiB, _budget.Used);
+
+        _clock.LastTimer(null);
+
+        Assert.Equal(0, _budget.Used);
+    }
+
+    [Fact]
     public void Slow_peers_are_evicted_only_for_a_waiter_and_the_oldest_keep_a_quarter()
     {
         var slow = Fill();
@@ -128,11 +139,16 @@ public sealed class InFlightBudgetTests
     {
         public TimeSpan Now { get; set; }
 
+        public TimerCallback LastTimer { get; private set; }
+
         public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
         public override long GetTimestamp() => Now.Ticks;
 
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            LastTimer = callback;
+            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        }
     }
 }
