@@ -8,6 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
 step() { echo "== $1 ($(date +%T))"; }
 fail() { echo "$1" >&2; exit 1; }
+skip() { echo "skipped: ${self##*/} $1" >&2; exit 77; }
 
 await() {
   local end=$((SECONDS + 300))
@@ -58,6 +59,15 @@ make_network() {
   ip address add 192.0.2.1/24 dev br0
 }
 
+# A command redefines this to remove what outlives its namespaces. It runs at every exit.
+clean_up() { :; }
+
+finish() {
+  local status=$?
+  clean_up
+  if ((status == 0 || status == 77)); then rm -rf "$work"; else echo "logs: $work" >&2; fi
+}
+
 # Calls the command's `prepare`, then its `run` in the folder $work. Exits 77 if this machine cannot run it.
 main() {
   if [ -n "${DYNAMO_PLATFORM_WORK:-}" ]; then
@@ -72,13 +82,12 @@ main() {
   fi
   local isolate=(unshare --net --pid --mount-proc --kill-child)
   if ! command -v apt-get >/dev/null || ! "${isolate[@]}" true 2>/dev/null; then
-    echo "skipped: ${self##*/} needs apt-get, and root for its namespaces" >&2
-    exit 77
+    skip "needs apt-get, and root for its namespaces"
   fi
   work=$(mktemp -d)
   chmod 755 "$work"
-  trap 'if (($?)); then echo "logs: $work" >&2; else rm -rf "$work"; fi' EXIT
+  trap finish EXIT
   prepare "$@"
-  DYNAMO_PLATFORM_WORK=$work "${isolate[@]}" "$self" "$@" </dev/null
+  DYNAMO_PLATFORM_WORK=$work "${isolate[@]}" "$self" "$@" </dev/null || exit
   step passed
 }
