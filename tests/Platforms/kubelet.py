@@ -1,8 +1,8 @@
 """Stands in for the scheduler, the kubelet and DNS, through `kubectl proxy`.
 
 A pod is a network namespace with a new address. It runs the manifest's command, probes and preStop hook as the manifest's
-user. An image is a folder in ./images, and a mount path is replaced by its volume's folder. Limits and seccomp are not
-applied. While ./pods/NAME.crash exists, the pod's container is down.
+user. An image is a folder in ./images with the variables of the Dockerfile, and a mount path is replaced by its volume's
+folder. Limits and seccomp are not applied. While ./pods/NAME.crash exists, the pod's container is down.
 """
 import base64
 import itertools
@@ -15,10 +15,12 @@ import subprocess
 import threading
 import time
 from pathlib import Path
+from string import Template
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
 DEFAULT = "/api/v1/namespaces/default"
+DOCKERFILE = Path(__file__).resolve().parents[2] / "ops/docker/Dockerfile"
 # The kubelet does not verify the certificate in a probe.
 UNVERIFIED = ssl.create_default_context()
 UNVERIFIED.check_hostname = False
@@ -44,6 +46,18 @@ def secret(name, optional=False):
         if optional and error.code == 404:
             return {}
         raise
+
+
+def image_variables(folder):
+    """Returns the ENV of the Dockerfile's last stage, with the given folder in place of /app."""
+    env = {"PATH": "/usr/bin:/bin", "HOME": "/", "DOTNET_ROOT": os.environ["DOTNET_ROOT"]}
+    last_stage = DOCKERFILE.read_text().split("\nFROM ")[-1]
+    for line in re.findall(r"^ENV (.*)", last_stage, re.MULTILINE):
+        for assignment in shlex.split(line):
+            name, value = assignment.split("=", 1)
+            value = value.replace("/app", str(folder))
+            env[name] = Template(value).substitute(env)
+    return env
 
 
 def shell(script):
@@ -106,7 +120,7 @@ class Pod(threading.Thread):
 
     def environment(self):
         image = Path("images", self.container["image"].split(":")[1]).absolute()
-        env = {"PATH": f"{image}:{image}/host:/usr/bin:/bin", "HOME": "/", "DOTNET_ROOT": os.environ["DOTNET_ROOT"]}
+        env = image_variables(image)
         for source in self.container.get("envFrom", []):
             env |= {key: self.mounted(value.decode()) for key, value in secret(**source["secretRef"]).items()}
         for variable in self.container["env"]:
