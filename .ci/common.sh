@@ -6,7 +6,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 export DOTNET_EnableWriteXorExecute=0
 # Each part writes NAME.log there, and NAME.failed if it fails.
 results=$PWD/artifacts/$(basename "$0")/$(date +%Y%m%d-%H%M%S)
-export PATH=$PATH:$PWD/artifacts/rclone/bin
+export PATH=$PATH:$PWD/artifacts/rclone/bin:$PWD/artifacts/actionlint/bin
 
 # For the SDK's tools: they end before profiles of their methods would pay, and make much garbage.
 sdk() { DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=0x400 DOTNET_GCgen0size=0x10000000 "$@"; }
@@ -26,11 +26,17 @@ install_packages() {
   ' - "$@" || echo "skipped: could not install $*"
 }
 
+# install_from_conda PROGRAM: installs it into artifacts/PROGRAM, unless it is on the PATH.
+install_from_conda() {
+  command -v "$1" || micromamba create -y -q -p "$PWD/artifacts/$1" -c conda-forge "$1" \
+    || echo "skipped: could not install $1"
+}
+
 install_tools() {
   command -v chromium chromium-browser google-chrome || install_packages chromium
   # The tests of backups on S3 need rclone's server, which Debian's version lacks.
-  command -v rclone || micromamba create -y -q -p "$PWD/artifacts/rclone" -c conda-forge rclone \
-    || echo "skipped: could not install rclone"
+  install_from_conda rclone
+  install_from_conda actionlint
 }
 
 # Tests of processes run what users run, which also starts in half the time.

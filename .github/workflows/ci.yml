@@ -18,7 +18,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      # For rclone, which comes from conda-forge.
+      # For rclone and actionlint, which come from conda-forge.
       - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run
       - run: .ci/soak upgrade
