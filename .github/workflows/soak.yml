@@ -10,7 +10,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        arguments: ["--minutes 180", "image kubernetes"]
+        arguments: ["--minutes 180", "image kubernetes", "arm64"]
     runs-on: ubuntu-latest
     timeout-minutes: 210
     steps:
