@@ -42,7 +42,7 @@ public sealed class InFlightBudgetTests
         using var frame = new QueuedFrame(_budget, (int)MiB, _clock);
         Assert.Equal(MiB, _budget.Used);
 
-        _clock.LastTimer(null);
+        _clock.LastTimer!(null);
 
         Assert.Equal(0, _budget.Used);
     }
@@ -139,7 +139,7 @@ public sealed class InFlightBudgetTests
     {
         public TimeSpan Now { get; set; }
 
-        public TimerCallback LastTimer { get; private set; }
+        public TimerCallback? LastTimer { get; private set; }
 
         public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
