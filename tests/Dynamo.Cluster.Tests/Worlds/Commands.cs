@@ -133,6 +133,8 @@ internal sealed class Commands(WiredCluster cluster, Logbook logbook, Credential
         var text = $"{reply}";
         if (reply.ReachedAll || intended.Any(reply.Is)) return reply;
         var failureClass = reply.MayPassLater ? Failure.ClassOf(text) : FailureClass.Permanent;
+        // The shortened output may have lost the list of those nodes.
+        if (reply.IsDone) text = $"some nodes were not reached; {text}";
         logbook.Failures.Enqueue(new(command, start, logbook.Now, failureClass, text) { IsCommand = true });
         return reply;
     }
