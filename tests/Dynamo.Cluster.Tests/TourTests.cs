@@ -43,7 +43,8 @@ public sealed partial class TourTests : IDisposable
         await ShowGossipAsync();
         await ShowMerkleTreesAsync();
         await OnceAsync("kill");
-        await OnceAsync("rm");
+        Assert.False(Directory.Exists(Path.Combine(_dynamo.Folder, "data")));
+        await OnceAsync("unset");
         Assert.Empty(_steps);
     }
 
