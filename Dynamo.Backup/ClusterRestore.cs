@@ -141,12 +141,11 @@ public sealed class ClusterRestore(
         await setup.ValidateAsync(cluster);
         var linearizable = new LinearizableSetup(admin.Nodes, contact, plan.Linearizable, timeout, cancellation);
         await linearizable.ValidateAsync(cluster, backup, survey, options);
-        if (options.IsDryRun && Protection.WhyNot(cluster.State, destinations) is { } refusal)
-            throw new DynamoBadRequestException(refusal);
+        if (options.IsDryRun) await audit.RequireUnprotectedAsync(cluster, destinations);
         var warnings = new List<string>();
         if (!options.IsDryRun)
         {
-            await audit.StartAsync(cluster.State, destinations);
+            await audit.StartAsync(cluster, destinations);
             var grants = new GrantRestore(new(admin.Nodes, contact, timeout, cancellation), new(target), cancellation);
             if (options.Bucket is null) warnings.AddRange(await grants.RunAsync(name, backup, steps));
             var owners = cluster.State.Present.Where(member => member.Status != MemberStatus.Joining);

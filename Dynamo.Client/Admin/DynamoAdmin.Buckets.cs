@@ -166,7 +166,7 @@ public sealed partial class DynamoAdmin
         var drop = new BucketDrop(
             _nodes, cluster, client, bucket, timeout, onDeleted + (() => Interlocked.Increment(ref deleted)), cancellation);
         var audit = new AuditedCommand(_nodes, contact, $"drop-bucket {bucket}", timeout, cancellation);
-        await audit.StartAsync(cluster.State, bucket).ConfigureAwait(false);
+        await audit.StartAsync(cluster, bucket).ConfigureAwait(false);
         var dropping = SuspendingIndexesAsync(contact, cluster, client, bucket, drop.RunAsync, timeout, cancellation);
         var unreached = await audit.FinishAsync(dropping, _ => Plural.Keys(deleted)).ConfigureAwait(false);
         return new DroppedBucket(deleted, unreached);

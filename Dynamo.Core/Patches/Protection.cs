@@ -12,6 +12,14 @@ internal static class Protection
             : $"bucket {bucket} is protected against drops, restores and a shorter TTL: "
                 + "turn that off first, with 'dynamo admin bucket NAME --protected off'";
 
+    /// <summary>Judges by the latest setting that any of the nodes knows.</summary>
+    /// <returns>Null: none of the buckets is protected.</returns>
+    public static string? WhyNot(ClusterState state, IEnumerable<ClusterState> others, IEnumerable<string> buckets)
+    {
+        var latest = others.Aggregate(state.BucketTable, (table, other) => table.Merge(other.BucketTable));
+        return WhyNot(state with { BucketTable = latest }, buckets);
+    }
+
     /// <returns>Null: the patch shortens no TTL of a bucket that stays protected.</returns>
     public static string? WhyNot(ClusterState state, BucketPatch patch, BucketOptions defaults)
     {
