@@ -10,7 +10,6 @@ using Dynamo.Bench.Paper;
 using Dynamo.Bench.Ranges;
 using Dynamo.Bench.Registers;
 using Dynamo.Bench.Rivals;
-using Dynamo.Bench.Soak;
 using Dynamo.Bench.Tail;
 using Dynamo.Bench.WarmUp;
 using Dynamo.Remoting;
@@ -21,7 +20,7 @@ BatchScheduling.Enable();
 var root = new RootCommand("Measures the product beside other stores, bare RocksDB, and other builds of itself.")
 {
     LargeCommand.Create(), CompareCommand.Create(), TailCommand.Create(), TailCommand.CreateChildCommand(),
-    DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(), SoakCommand.Create(), AccessCommand.Create(),
+    DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(), AccessCommand.Create(),
     CodecCommand.Create(), RegistersCommand.Create(), WarmUpCommand.Create(), RivalsCommand.Create(),
     PaperCommand.Create(),
 };

@@ -9,7 +9,6 @@ internal sealed class Consumer : IAsyncDisposable
 
     private readonly CancellationTokenSource _stop;
     private readonly Task _running;
-    private long _events;
     private long _caughtUpPages;
 
     private Consumer(DynamoClient reader, string bucket, Action<DynamoChange>? observe, CancellationToken cancellation)
@@ -18,8 +17,6 @@ internal sealed class Consumer : IAsyncDisposable
         var pages = reader.WatchAsync(new DynamoWatch(bucket) { From = DynamoWatch.Now }, null, _stop.Token);
         _running = RunAsync(pages, observe);
     }
-
-    public long Events => Interlocked.Read(ref _events);
 
     /// <summary>Returns once the consumer will see every later write.</summary>
     public static async Task<Consumer> StartAsync(
@@ -55,7 +52,6 @@ internal sealed class Consumer : IAsyncDisposable
         await foreach (var page in pages)
         {
             foreach (var change in page.Changes) observe?.Invoke(change);
-            Interlocked.Add(ref _events, page.Changes.Count);
             if (page.IsCaughtUp) Interlocked.Increment(ref _caughtUpPages);
         }
     }

@@ -27,9 +27,9 @@ internal sealed class ClusterControl(LoadedSystem system, CancellationToken canc
     }
 
     /// <summary>Turns a bucket's feed on, and waits until every node has indexed the bucket.</summary>
-    public async Task AddFeedAsync(string bucket, TimeSpan? retention = null)
+    public async Task AddFeedAsync(string bucket)
     {
-        await _admin.SetFeedAsync(Contact, bucket, retention ?? TimeSpan.FromHours(24), Timeout, cancellation);
+        await _admin.SetFeedAsync(Contact, bucket, TimeSpan.FromHours(24), Timeout, cancellation);
         await UntilAsync(async () => (await _admin.FeedsAsync(Contact, Timeout, cancellation))
             .Any(feed => feed.Bucket == bucket && feed is { Indexing: [], Unreached: [] }));
     }

@@ -96,9 +96,6 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     /// <summary>The peak RSS of each node since its start.</summary>
     public IEnumerable<long> PeakBytesOfNodes => OfNodes("status", "VmHWM:").Select(kibibytes => kibibytes << 10);
 
-    /// <summary>The current RSS of each node.</summary>
-    public IEnumerable<long> ResidentBytesOfNodes => OfNodes("status", "VmRSS:").Select(kibibytes => kibibytes << 10);
-
     /// <summary>The size of the first node's data folder.</summary>
     public long FolderBytes => FilesOf(nodes.NodeIds[0]).Sum(file => file.Exists ? file.Length : 0);
 
