@@ -1,7 +1,7 @@
 # Three nodes in one network: docker compose -f ops/docker/compose.yml up --build
 # Then, on the host: dynamo put cart:1 apple --contact 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102
 x-node: &node
-  image: akkadynamo:0.14.0
+  image: akkadynamo:0.15.0
   # The node sizes its caches by this limit.
   mem_limit: 1g
   # The drain of a node takes a few seconds.
