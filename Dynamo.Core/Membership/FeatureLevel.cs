@@ -12,6 +12,7 @@ public enum FeatureLevel
     V0110 = 8,
     V0120 = 9,
     V0130 = 10,
+    V0150 = 11,
 }
 
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -30,6 +31,7 @@ public static class FeatureLevels
         FeatureLevel.V0110 => "0.11.0",
         FeatureLevel.V0120 => "0.12.0",
         FeatureLevel.V0130 => "0.13.0",
+        FeatureLevel.V0150 => "0.15.0",
         _ => $"protocol {(int)level}",
     };
 }

@@ -15,7 +15,7 @@ public static class NodeProtocol
     /// <summary>The version before gossip named one: its messages carry no seal.</summary>
     public const int Unsealed = 1;
 
-    public const int Current = (int)FeatureLevel.V0130;
+    public const int Current = (int)FeatureLevel.V0150;
 
     /// <summary>Nodes of an older version are refused.</summary>
     public const int Oldest = 2;

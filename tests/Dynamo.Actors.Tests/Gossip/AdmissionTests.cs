@@ -63,7 +63,7 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
         gossiper.Tell(Syn(Given.Origin(Given.N2, protocol: (int)FeatureLevel.V050)), _peer);
         var refused = _peer.ExpectMsg<GossipRefused>(Given.Long);
         Assert.Equal(Refusal.Gone, refused.Kind);
-        Assert.Contains("feature level 0.13.0, but node n2 supports only 0.5.0", refused.Reason, StringComparison.Ordinal);
+        Assert.Contains("feature level 0.15.0, but node n2 supports only 0.5.0", refused.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

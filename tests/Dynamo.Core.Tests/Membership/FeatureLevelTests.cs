@@ -22,20 +22,20 @@ public sealed class FeatureLevelTests
         state = state with { Members = state.Members.SetItem(C, state.Members[C] with { Status = MemberStatus.Up }) };
         FeatureLevel? LevelWithout(NodeId down) => votes.Count(new ClusterView(A, state, [down])).Level;
 
-        votes.Heard(Vote(V0130) with { Incarnation = 2 }, state);
+        votes.Heard(Vote(V0150) with { Incarnation = 2 }, state);
         Assert.Null(LevelWithout(C));
-        votes.Heard(Vote(V0130) with { Node = C, Incarnation = 2 }, state);
+        votes.Heard(Vote(V0150) with { Node = C, Incarnation = 2 }, state);
         Assert.Null(LevelWithout(B));
-        Assert.Equal(V0130, LevelWithout(C));
+        Assert.Equal(V0150, LevelWithout(C));
     }
 
     [Theory]
-    [InlineData(V0130, 2, false, false, V0130)]
+    [InlineData(V0150, 2, false, false, V0150)]
     [InlineData(V050, 2, false, false, null)]
     [InlineData(V060, 2, false, false, null)]
-    [InlineData(V0130, 1, false, false, null)] // The peer has restarted since its vote.
-    [InlineData(V0130, 2, true, false, null)]
-    [InlineData(V0130, 2, false, true, null)]
+    [InlineData(V0150, 1, false, false, null)] // The peer has restarted since its vote.
+    [InlineData(V0150, 2, true, false, null)]
+    [InlineData(V0150, 2, false, true, null)]
     public void The_level_rises_when_all_accept_it(FeatureLevel vote, long incarnation, bool isDown, bool isHeld, FeatureLevel? level)
     {
         var votes = new LevelVotes(isHeld, isNew: false);
@@ -46,15 +46,15 @@ public sealed class FeatureLevelTests
     [Fact]
     public void A_newcomer_has_a_vote_only_while_it_runs()
     {
-        _votes.Heard(Vote(V0130), Upgraded);
+        _votes.Heard(Vote(V0150), Upgraded);
         Assert.Null(_votes.Count(new ClusterView(A, Upgraded.With(Of(C)), [])).Level);
-        Assert.Equal(V0130, _votes.Count(new ClusterView(A, Upgraded.With(Of(C)), [C])).Level);
+        Assert.Equal(V0150, _votes.Count(new ClusterView(A, Upgraded.With(Of(C)), [C])).Level);
     }
 
     [Fact]
     public void A_cluster_is_founded_at_the_latest_level_unless_a_node_is_old_or_held()
     {
-        Assert.Equal(new ClusterHeader(V0130, 7), Found(Alone).Header);
+        Assert.Equal(new ClusterHeader(V0150, 7), Found(Alone).Header);
         Assert.Equal(V050, Found(Alone.With(_votes.Heard(Vote(V050), Alone))).Level);
         Assert.Equal(V050, Found(new LevelVotes(isHeld: true, isNew: true).Start(Alone)).Level);
     }
@@ -62,9 +62,9 @@ public sealed class FeatureLevelTests
     [Fact]
     public void A_raised_level_refuses_old_nodes_and_outlasts_a_hold()
     {
-        var (raised, held) = (Upgraded.With(new ClusterHeader(V0130)), new LevelVotes(isHeld: true, isNew: false));
+        var (raised, held) = (Upgraded.With(new ClusterHeader(V0150)), new LevelVotes(isHeld: true, isNew: false));
         Assert.Equal((false, true), (_votes.IsTooOld(Vote(V050), Upgraded), _votes.IsTooOld(Vote(V050), raised)));
-        Assert.Equal((V050, V0130), (held.Announced(held.Start(Upgraded)), held.Announced(held.Start(raised))));
+        Assert.Equal((V050, V0150), (held.Announced(held.Start(Upgraded)), held.Announced(held.Start(raised))));
     }
 
     [Fact]
