@@ -85,6 +85,7 @@ internal sealed class WatchCommand
             return ExitCodes.Done;
         }
         if (file is null && !isJson && follower?.Cursor is { } cursor) Warn($"resume with --from {cursor}");
+        if (watch.UntilCaughtUp) cancellation.ThrowIfCancellationRequested();
         return ExitCodes.Done;
 
         // A write to a full pipe cannot be cancelled, and must not hold up Ctrl-C.

@@ -20,9 +20,13 @@ internal static class Invocation
         }
         try
         {
-            // In the shell, Ctrl-C ends the command and not the shell: both leave the signal to ShellLines.
-            var limit = cancellation.CanBeCanceled || parsed.CommandResult.Command.Name == ShellLines.Command ? (TimeSpan?)null : TimeSpan.FromSeconds(30);
-            return await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = limit }, cancellation);
+            var configuration = new InvocationConfiguration
+            {
+                EnableDefaultExceptionHandler = false,
+                // Turns the library's signal handling off. Signals arrive through the token.
+                ProcessTerminationTimeout = null,
+            };
+            return await parsed.InvokeAsync(configuration, cancellation);
         }
         catch (Exception e)
         {

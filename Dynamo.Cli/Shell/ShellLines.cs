@@ -42,8 +42,8 @@ internal sealed class ShellLines
     /// <returns>Null: the input is at its end.</returns>
     public async Task<string?> NextAsync(string? bucket, CancellationToken cancellation)
     {
-        if (_script is not null) return _script.ReadLine()?.Replace(TextInput.Undecodable, '\uFFFD');
-        if (_editor is null) return await Console.In.ReadLineAsync(cancellation);
+        // A read of standard input cannot be cancelled, and must not hold up Ctrl-C.
+        if (_editor is null) return await Task.Run(ReadPlainLine, cancellation).WaitAsync(cancellation);
         _editor.Prompt = bucket is null ? Prompt : $"dynamo {TerminalText.Line(bucket)}> ";
         var line = _editor.Read();
         if (!string.IsNullOrWhiteSpace(line)) Remember(line);
@@ -52,6 +52,9 @@ internal sealed class ShellLines
 
     /// <summary>At a terminal, Ctrl-C ends the command that runs, and the shell goes on.</summary>
     public CancellationTokenSource Running(CancellationToken cancellation) => _running = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+
+    private string? ReadPlainLine() =>
+        _script is null ? Console.In.ReadLine() : _script.ReadLine()?.Replace(TextInput.Undecodable, '\uFFFD');
 
     private void OnInterrupt(object? sender, ConsoleCancelEventArgs pressed)
     {

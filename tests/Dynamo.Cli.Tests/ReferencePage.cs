@@ -26,6 +26,10 @@ internal static class ReferencePage
         | 4 | The condition of a conditional write failed |
         | 5 | The cursor of `watch` has expired |
 
+        On Ctrl-C or SIGTERM, a command cleans up for at most 30 seconds and then dies of the signal. A shell reports that as
+        130 or 143, and Ctrl-C also ends the script around the command. In an interactive `dynamo shell`, Ctrl-C ends only the
+        current command, with status 3 if it is unfinished.
+
         At a terminal, control characters in values are printed as `\x1b`; pipes and files get them unchanged. `list`
         prints binary keys as `0x…`, for `get --hex`. For keys of any kind, use `list --hex` or `--json`.
 
