@@ -1,6 +1,9 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Dynamo.Client;
 
 /// <summary>Writes a stream of any length at the cluster's pace, within bounded memory.</summary>
+[SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters.")]
 public static class BulkWrites
 {
     /// <summary>Runs the writes concurrently, but those of one key in order, and retries through overloads.</summary>
@@ -9,7 +12,7 @@ public static class BulkWrites
     /// may take effect after the key's later writes: see <see cref="BulkOptions.OnInDoubt"/>.
     /// </remarks>
     /// <param name="client">The client.</param>
-    /// <param name="writes">Read only as fast as they are stored. Adapt a list with <c>ToAsyncEnumerable()</c>.</param>
+    /// <param name="writes">Read only as fast as they are stored.</param>
     /// <param name="options">Limits and callbacks.</param>
     /// <param name="cancellation">Stops the call. Writes in flight may still take effect.</param>
     /// <exception cref="DynamoException">
@@ -56,4 +59,10 @@ public static class BulkWrites
             options.OnProgress?.Invoke(done);
         }
     }
+
+    /// <inheritdoc cref="WriteAllAsync(IDynamoClient, IAsyncEnumerable{BulkWrite}, BulkOptions, CancellationToken)"/>
+    public static Task<BulkProgress> WriteAllAsync(
+        this IDynamoClient client, IEnumerable<BulkWrite> writes, BulkOptions? options = null,
+        CancellationToken cancellation = default) =>
+        client.WriteAllAsync(NotNull.Of(writes).ToAsyncEnumerable(), options, cancellation);
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Dynamo.Core.Errors;
@@ -212,30 +213,26 @@ public sealed partial class DynamoBucket<T>
     public IAsyncEnumerable<KeyResult<Versioned<T>>> GetManyAsync(IEnumerable<string> keys, RequestSettings? settings = null, CancellationToken cancellation = default) =>
         ManyAsync(NotNull.Of(keys), (key, token) => GetAsync(key, settings, token), ResultOf, cancellation);
 
-    /// <summary>Writes many keys, some at a time, and gives each result as it comes. A key that fails does not end the others.</summary>
-    /// <param name="values">The keys and values. The puts replace nothing: values that are there stay as siblings.</param>
-    /// <param name="settings">Overrides of the bucket's options for each request.</param>
-    /// <param name="cancellation">Ends the writing; puts under way may still take effect.</param>
-    /// <remarks>
-    /// If a key or value cannot be encoded, its result has the error. After the last result, the call rethrows the first
-    /// such exception, such as the codec's <see cref="NotSupportedException"/>.
-    /// </remarks>
-    public IAsyncEnumerable<KeyResult<PutResult>> PutManyAsync(
-        IEnumerable<KeyValuePair<string, T>> values, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        ManyPuts.RunAsync(
-            _client, NotNull.Of(values), (key, value) => BulkOverwrite(key, value, settings), ResultOf, cancellation);
-
-    /// <summary>Overwrites the keys of a stream of any length, by <see cref="BulkWrites.WriteAllAsync"/>.</summary>
+    /// <summary>Overwrites the keys of a stream of any length. Those of one key are written in order.</summary>
     /// <param name="values">Read only as fast as they are stored. A value that the codec refuses ends the stream.</param>
     /// <param name="options">Limits and callbacks.</param>
     /// <param name="settings">Overrides of the bucket's options for each write.</param>
     /// <param name="cancellation">Stops the call. Writes in flight may still take effect.</param>
-    /// <inheritdoc cref="BulkWrites.WriteAllAsync" path="/exception"/>
+    /// <inheritdoc cref="BulkWrites.WriteAllAsync(IDynamoClient, IAsyncEnumerable{BulkWrite}, BulkOptions, CancellationToken)"
+    ///     path="/*[self::remarks or self::exception]"/>
+    [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters.")]
     public Task<BulkProgress> WriteAllAsync(
         IAsyncEnumerable<KeyValuePair<string, T>> values, BulkOptions? options = null, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
         _client.WriteAllAsync(
             NotNull.Of(values).Select(v => BulkOverwrite(v.Key, v.Value, settings)), options, cancellation);
+
+    /// <inheritdoc cref="WriteAllAsync(IAsyncEnumerable{KeyValuePair{string, T}}, BulkOptions, RequestSettings, CancellationToken)"/>
+    [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters.")]
+    public Task<BulkProgress> WriteAllAsync(
+        IEnumerable<KeyValuePair<string, T>> values, BulkOptions? options = null, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        WriteAllAsync(NotNull.Of(values).ToAsyncEnumerable(), options, settings, cancellation);
 
     /// <summary>Lists the keys of the bucket; those that are not UTF-8 are left out.</summary>
     /// <remarks>

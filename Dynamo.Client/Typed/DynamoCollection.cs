@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Dynamo.Client.Typed;
 
 /// <summary>
@@ -192,15 +194,15 @@ public sealed class DynamoCollection<T>
         DynamoBucket<T>.ManyAsync(
             NotNull.Of(sorts), (sort, token) => GetAsync(sort, settings, token), ResultOf, cancellation);
 
-    /// <inheritdoc cref="DynamoBucket{T}.PutManyAsync"/>
-    public IAsyncEnumerable<ItemResult<PutResult>> PutManyAsync(
-        IEnumerable<KeyValuePair<DynamoSortKey, T>> values, RequestSettings? settings = null,
-        CancellationToken cancellation = default) =>
-        ManyPuts.RunAsync(
-            _client, NotNull.Of(values), (sort, value) => _bucket.At(sort).BulkOverwrite(Key, value, settings),
-            ResultOf, cancellation);
+    /// <inheritdoc cref="DynamoBucket{T}.WriteAllAsync(IEnumerable{KeyValuePair{string, T}}, BulkOptions, RequestSettings, CancellationToken)"/>
+    [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters.")]
+    public Task<BulkProgress> WriteAllAsync(
+        IEnumerable<KeyValuePair<DynamoSortKey, T>> values, BulkOptions? options = null,
+        RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        WriteAllAsync(NotNull.Of(values).ToAsyncEnumerable(), options, settings, cancellation);
 
-    /// <inheritdoc cref="DynamoBucket{T}.WriteAllAsync"/>
+    /// <inheritdoc cref="DynamoBucket{T}.WriteAllAsync(IEnumerable{KeyValuePair{string, T}}, BulkOptions, RequestSettings, CancellationToken)"/>
+    [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters.")]
     public Task<BulkProgress> WriteAllAsync(
         IAsyncEnumerable<KeyValuePair<DynamoSortKey, T>> values, BulkOptions? options = null,
         RequestSettings? settings = null, CancellationToken cancellation = default) =>

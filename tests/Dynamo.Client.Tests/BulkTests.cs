@@ -110,7 +110,7 @@ public sealed class BulkTests(Peers peers) : ClientTest(peers)
         var bucket = dynamo.Bucket("default", DynamoCodec.Text);
         KeyValuePair<string, string>[] values = [new("a", "1"), new("b", "22"), new("a", "333")];
 
-        Assert.Equal(3, (await bucket.WriteAllAsync(values.ToAsyncEnumerable())).Written);
+        Assert.Equal(3, (await bucket.WriteAllAsync(values)).Written);
 
         Assert.Equal([2, 3], _stored.Values.Order());
     }

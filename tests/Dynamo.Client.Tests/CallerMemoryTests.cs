@@ -33,8 +33,8 @@ public sealed class CallerMemoryTests : ClientTest
         ["session"] = (dynamo, bytes, stop) => dynamo.Session().PutAsync(Cart, bytes, null, stop),
         ["typed put"] = (dynamo, bytes, stop) => BytesOf(dynamo).PutAsync("cart", bytes, default, null, stop),
         ["typed update"] = (dynamo, bytes, stop) => BytesOf(dynamo).UpdateAsync("cart", _ => bytes, cancellation: stop),
-        ["put many"] = (dynamo, bytes, stop) =>
-            BytesOf(dynamo).PutManyAsync([new("cart", bytes)], null, stop).CountAsync(stop).AsTask(),
+        ["typed bulk"] = (dynamo, bytes, stop) => BytesOf(dynamo).WriteAllAsync(
+            [new("cart", bytes)], new() { RetryFor = TimeSpan.Zero }, null, stop),
         ["own codec"] = (dynamo, bytes, stop) =>
             dynamo.Bucket(Cart.Bucket, new BufferCodec(bytes)).PutAsync("cart", Text, default, null, stop),
         ["assign"] = (dynamo, bytes, stop) => dynamo.ApplyAsync(Cart, DynamoUpdate.Assign(bytes), null, stop),

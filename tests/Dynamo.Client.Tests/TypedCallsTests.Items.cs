@@ -31,7 +31,7 @@ public sealed partial class TypedCallsTests
             (async () => Assert.Equal("7", (await Orders.GetManyAsync(["7"]).SingleAsync()).Sort), "Get"),
             (() => Orders.PutAsync("7", "b", default), "Put"),
             (() => Orders.TryPutAsync("7", "b", default), "Put"),
-            (async () => Assert.Equal("7", (await Orders.PutManyAsync([new("7", "b")]).SingleAsync()).Sort), "Put"),
+            (() => Orders.WriteAllAsync(new Dictionary<DynamoSortKey, string> { ["7"] = "b" }), "Overwrite"),
             (() => Orders.WriteAllAsync(AsyncEnumerable.Repeat(new KeyValuePair<DynamoSortKey, string>("7", "b"), 1)), "Overwrite"),
             (() => Orders.OverwriteAsync("7", "b"), "Overwrite"),
             (() => Orders.PutIfAbsentAsync("7", "b"), "PutIfAbsent"),

@@ -61,9 +61,10 @@ public sealed class TypedBucketTests : MultiNodeTest
         await using var dynamo = await cluster.ConnectAsync();
         var bucket = dynamo.Bucket("many", DynamoCodec.Bytes);
         var values = Enumerable.Range(0, 300).Select(i => KeyValuePair.Create($"key-{i}", new byte[i == 7 ? 2 << 20 : 10])).ToArray();
-        var put = await bucket.PutManyAsync(values).ToArrayAsync();
-        Assert.Equal(300, put.Length);
-        Assert.IsType<DynamoBadRequestException>(Assert.Single(put, p => p.Error is not null).Error);
+        List<DynamoException> errors = [];
+        var done = await bucket.WriteAllAsync(values, new() { OnFailure = (_, error) => errors.Add(error) });
+        Assert.Equal(299, done.Written);
+        Assert.IsType<DynamoBadRequestException>(Assert.Single(errors));
         var got = await bucket.GetManyAsync(values.Select(v => v.Key)).ToArrayAsync();
         Assert.Equal("key-7", Assert.Single(got, g => !g.Value!.IsFound).Key);
 

@@ -44,6 +44,8 @@ internal sealed class Arguments(Random random, RudeCall call, KeyHistory[] keys)
         [typeof(IAsyncEnumerable<KeyValuePair<string, byte[]>>)] = a => a.Entries(key => key.Name).ToAsyncEnumerable(),
         [typeof(IAsyncEnumerable<KeyValuePair<DynamoSortKey, byte[]>>)] =
             a => a.Entries(key => key.Key.Sort!.Value).ToAsyncEnumerable(),
+        [typeof(IEnumerable<BulkWrite>)] = a => a.Entries(key => key.Key)
+            .Select(entry => BulkWrite.Overwrite(entry.Key, entry.Value)),
         [typeof(IAsyncEnumerable<BulkWrite>)] = a => a.Entries(key => key.Key)
             .Select(entry => BulkWrite.Overwrite(entry.Key, entry.Value)).ToAsyncEnumerable(),
     };
