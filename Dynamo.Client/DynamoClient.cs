@@ -363,6 +363,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         if (asked.Validate() is { } bad) throw DynamoBadRequestException.Of(bad);
         if (asked.RequireLinearizable && request.BucketName != "")
             request = request with { RequiresLinearizable = true };
+        if (asked.RequiresSiblings && request is PutRequest) request = request with { RequiresSiblings = true };
         var wait = request is PutRequest ? asked.WaitFor : DatacenterWait.None;
         if ((_choice is null || asked.StaysInFirstSite) && wait == DatacenterWait.None)
             return SubmitAsync(asked.InSite ?? _completions, form, request, timeout, cancellation);

@@ -185,6 +185,9 @@ public sealed record RequestSettings(
     /// <remarks>Below feature level 0.12.0, only the client checks it: see docs/reference/older-releases.md.</remarks>
     public bool RequireLinearizable { get; init; }
 
+    /// <summary>A write fails with the code no-siblings if its bucket is last-write-wins. Reads ignore it.</summary>
+    internal bool RequiresSiblings { get; init; }
+
     /// <inheritdoc cref="Protocol.GetRequest.IsQueried"/>
     internal bool IsQueried { get; init; }
 

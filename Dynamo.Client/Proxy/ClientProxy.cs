@@ -218,7 +218,8 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             Hold(call, new CallStep.Send(node, timeout, isAgain));
             return;
         }
-        if (_cluster.WhyNotLinearizable(call.Request) is not { } refusal)
+        var refusal = _cluster.WhyNotLinearizable(call.Request) ?? _cluster.WhyNoSiblings(call.Request);
+        if (refusal is null)
         {
             _attempts.Send(call, node, timeout, isAgain, now);
             return;

@@ -167,6 +167,19 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         request.RequiresLinearizable && Directory!.State.Level < FeatureLevel.V0120
             ? Directory.State.WhyNotLinearizable(request.BucketName, Directory.Node) : null;
 
+    /// <summary>The refusal of a write that relies on siblings, in a bucket that would discard them.</summary>
+    /// <returns>Null: the request may be sent.</returns>
+    public Violation? WhyNoSiblings(ClientRequest request)
+    {
+        if (!request.RequiresSiblings) return null;
+        var bucket = request.BucketName;
+        if (Directory!.State.OptionsOf(bucket, Directory.Defaults).Conflicts == ConflictMode.Siblings) return null;
+        return new(
+            $"bucket {bucket} is declared with siblings, but is last-write-wins, so writes would lose each other; "
+            + $"run: dynamo admin bucket {ShellQuoting.Quote(bucket)} --conflicts siblings",
+            "bucket", Code: FailureCodes.NoSiblings);
+    }
+
     /// <summary>
     /// A node has denied that a bucket is linearizable, although others know it to be. It may have lost its disk.
     /// </summary>

@@ -15,7 +15,10 @@ public sealed class BucketNeeds
     public bool Linearizable { get; init; }
 
     /// <summary>The bucket's conflict mode. Data types and conflict resolvers need siblings.</summary>
-    /// <remarks>A linearizable bucket meets this need only if <see cref="Linearizable"/> is declared too.</remarks>
+    /// <remarks>
+    /// If siblings are declared, the injected typed bucket refuses writes while the bucket is last-write-wins. A
+    /// linearizable bucket meets this need only if <see cref="Linearizable"/> is declared too.
+    /// </remarks>
     public ConflictMode? Conflicts { get; init; }
 
     /// <summary>The bucket has a change feed with at least this retention, from 10 seconds to 365 days.</summary>

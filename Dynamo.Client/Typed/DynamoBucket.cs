@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
 
 namespace Dynamo.Client.Typed;
@@ -286,11 +287,15 @@ public sealed partial class DynamoBucket<T>
 
     /// <summary>A view in which each key stands for its item with this sort key.</summary>
     internal DynamoBucket<T> At(DynamoSortKey sort) =>
-        new(_client, Name, _codec, _resolver, sort) { RequiresLinearizable = RequiresLinearizable };
+        new(_client, Name, _codec, _resolver, sort) { RequiresLinearizable = RequiresLinearizable, Needs = Needs };
 
     /// <summary>The settings of a request through this view.</summary>
-    internal RequestSettings? WithDemand(RequestSettings? settings) =>
-        RequiresLinearizable ? (settings ?? RequestSettings.Default) with { RequireLinearizable = true } : settings;
+    internal RequestSettings? WithDemand(RequestSettings? settings)
+    {
+        if (RequiresLinearizable) return (settings ?? RequestSettings.Default) with { RequireLinearizable = true };
+        if (Needs?.Conflicts != ConflictMode.Siblings) return settings;
+        return (settings ?? RequestSettings.Default) with { RequiresSiblings = true };
+    }
 
     private async Task<Versioned<T>> AlwaysUpdateAsync(
         string key, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl, int maxTries,

@@ -13,6 +13,7 @@ public static class FailureCodes
     public const string CursorExpired = "cursor-expired";
     public const string NoFeed = "no-feed";
     public const string NoIndex = "no-index";
+    public const string NoSiblings = "no-siblings";
     public const string NotLinearizable = "not-linearizable";
     public const string IndexNotReady = "index-not-ready";
     public const string ConditionFailed = "condition-failed";

@@ -37,6 +37,9 @@ public abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides Qu
     /// </summary>
     internal bool RequiresLinearizable { get; init; }
 
+    /// <summary>The client refuses the request if it knows the bucket as last-write-wins. The flag is not sent.</summary>
+    internal bool RequiresSiblings { get; init; }
+
     /// <summary>Empty for a listing of all buckets.</summary>
     internal string BucketName => (this as ListRequest)?.Bucket ?? Key.Bucket;
 

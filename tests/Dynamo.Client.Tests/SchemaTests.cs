@@ -59,6 +59,37 @@ public sealed partial class SchemaTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task A_bucket_that_is_declared_with_siblings_refuses_writes_while_it_is_last_write_wins()
+    {
+        await node.Client.OverwriteAsync(new("k", "latest"), "old"u8.ToArray());
+        await SetConflictsAsync(ConflictMode.LastWriteWins);
+        await using var services = await ConnectAsync(node.Cluster, all =>
+            all.AddDynamoBucket("latest", DynamoCodec.Text, new() { Conflicts = ConflictMode.Siblings }));
+        var bucket = services.GetRequiredService<DynamoBucket<string>>();
+        Func<Task>[] writes =
+        [
+            () => bucket.PutAsync("k", "new", DynamoContext.None),
+            () => bucket.OverwriteAsync("k", "new"),
+            () => bucket.UpdateAsync("k", _ => "new"),
+            () => bucket.RemoveAsync("k"),
+            () => bucket.WriteAllAsync([new("k", "new")]),
+            () => bucket.Collection("c").OverwriteAsync("s", "new"),
+        ];
+
+        foreach (var write in writes)
+            Assert.Equal(FailureCodes.NoSiblings, (await Assert.ThrowsAsync<DynamoBadRequestException>(write)).Code);
+        Assert.Equal("old", (await bucket.GetAsync("k")).Value);
+
+        await SetConflictsAsync(ConflictMode.Siblings);
+        var directory = await node.Admin.DirectoryAsync(node.Address, Timeout);
+        await services.GetRequiredService<DynamoClient>().AdoptAsync(directory, CancellationToken.None);
+        await bucket.OverwriteAsync("k", "new");
+
+        Task SetConflictsAsync(ConflictMode mode) =>
+            node.Admin.ChangeBucketAsync(node.Address, "latest", options => options with { Conflicts = mode }, Timeout);
+    }
+
+    [Fact]
     public async Task The_set_up_changes_nothing_that_was_set_and_discards_no_sibling()
     {
         var (admin, contact) = (node.Admin, node.Address);
