@@ -10,10 +10,10 @@ using WebApp;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddDynamoClient(builder.Configuration.GetSection("ConnectionStrings:dynamo"));
-builder.Services.AddDynamoCache();
+builder.Services.AddDynamoCache("cache");
 builder.Services.AddSession();
 builder.Services.AddHybridCache();
-builder.Services.AddDataProtection().SetApplicationName("shop").PersistKeysToDynamo();
+builder.Services.AddDataProtection().SetApplicationName("shop").PersistKeysToDynamo("shop.keys");
 builder.Services.AddAuthentication().AddCookie();
 builder.Services.AddHostedService<PriceInvalidation>();
 builder.Services.AddDynamoBucket("cache", new BucketNeeds { Feed = TimeSpan.FromHours(1) });

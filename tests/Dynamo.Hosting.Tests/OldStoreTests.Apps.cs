@@ -82,7 +82,8 @@ public sealed partial class OldStoreTests
     private static async Task AssertKeyRingAsync(DynamoClient dynamo, string kept)
     {
         await using var services = new ServiceCollection().AddSingleton<IDynamoClient>(dynamo)
-            .AddDataProtection().SetApplicationName("shop").PersistKeysToDynamo().Services.BuildServiceProvider();
+            .AddDataProtection().SetApplicationName("shop").PersistKeysToDynamo("data-protection")
+            .Services.BuildServiceProvider();
         var cookie = await File.ReadAllTextAsync(Versions.At(kept, "cookie.txt"));
         Assert.Equal("ada", services.GetDataProtector("cookies").Unprotect(cookie.Trim()));
     }

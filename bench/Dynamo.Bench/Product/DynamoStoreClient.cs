@@ -17,7 +17,8 @@ internal sealed class DynamoStoreClient(DynamoClient client) : IStoreClient
         return value => client.PutAsync(key, value, got.Context);
     }
 
-    public void AddCache(IServiceCollection services) => services.AddSingleton<IDynamoClient>(client).AddDynamoCache();
+    public void AddCache(IServiceCollection services) =>
+        services.AddSingleton<IDynamoClient>(client).AddDynamoCache("cache");
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }

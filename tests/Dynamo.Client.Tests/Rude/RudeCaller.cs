@@ -32,7 +32,7 @@ internal sealed class RudeCaller(IDynamoClient client, int seed)
     private readonly DynamoBucket<byte[]> _bucket =
         client.Bucket(Bucket, new ReusingCodec(), ConflictResolver.Of<byte[]>(siblings => siblings[0]));
 
-    private readonly IDistributedCache _cache = new ServiceCollection().AddSingleton(client).AddDynamoCache()
+    private readonly IDistributedCache _cache = new ServiceCollection().AddSingleton(client).AddDynamoCache("cache")
         .BuildServiceProvider().GetRequiredService<IDistributedCache>();
 
     private readonly List<Scene> _scenes = [];
