@@ -3,6 +3,7 @@ using Dynamo.Cli.Commands;
 using Dynamo.Cli.Commands.Admin;
 using Dynamo.Cli.Commands.Data;
 using Dynamo.Cli.Shared;
+using Dynamo.Host;
 
 namespace Dynamo.Cli;
 
@@ -24,6 +25,7 @@ internal static class CommandTree
             CompletionCommand.Create(),
         };
         root.Subcommands.Add(ShellCommand.Create(root));
+        HelpAliases.RemoveSlashed(root);
         return root;
     }
 }

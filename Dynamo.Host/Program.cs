@@ -16,6 +16,7 @@ var reuseName = new Option<bool>("--reuse-name")
 };
 var command = new RootCommand("Runs one node of an AkkaDynamo cluster until Ctrl-C or SIGTERM.") { config, check, print, log, reuseName };
 command.Subcommands.Add(DumpCommand.Create());
+HelpAliases.RemoveSlashed(command);
 command.SetAction(async (parsed, _) =>
 {
     if (parsed.GetValue(check) || parsed.GetValue(print))

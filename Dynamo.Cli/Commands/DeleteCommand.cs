@@ -13,29 +13,43 @@ internal static class DeleteCommand
         var key = new KeyOptions(isWrite: true);
         var write = new WriteOptions(isDelete: true);
         var command = write.AddTo(key.AddTo(new Command(
-            "delete", "Deletes a key, but not its items: see delete-items. A concurrent write survives.")));
+            "delete", "Deletes a key, but not its items: see delete-items. A concurrent write survives. "
+            + "Without --context, it exits 1 if the key has no value.")));
         command.SetAction(async (parsed, cancellation) =>
         {
+            var (target, settings, given) = (key.Key(parsed), key.Settings(parsed), write.GivenContext(parsed));
             var dynamo = await Connections.ClientAsync(write.Over(parsed, await key.ClientAsync(parsed, cancellation)), cancellation);
-            return await write.RunAsync(parsed, dynamo, ReadAndDeleteAsync, cancellation);
-
-            async Task<int> ReadAndDeleteAsync()
+            var receipt = given is { } context
+                ? await DeleteAsync(context)
+                : await write.RunAsync(parsed, dynamo, ReadAndDeleteAsync, cancellation);
+            if (receipt is null)
             {
-                var (target, settings) = (key.Key(parsed), key.Settings(parsed));
-                var context = await write.ContextAsync(parsed, dynamo, target, settings, cancellation);
-                if (context.IsNone)
+                await key.PrintNotFoundAsync(parsed, dynamo, cancellation);
+                return ExitCodes.NotFound;
+            }
+            Receipt.Print(key.KeyText(parsed), receipt, "deleted", parsed.GetValue(key.Json));
+            return ExitCodes.Done;
+
+            async Task<PutResult?> DeleteAsync(DynamoContext seen)
+            {
+                if (seen.IsNone)
                 {
-                    if (!write.ReadsContext(parsed) && (await dynamo.GetAsync(target, settings, cancellation)).IsFound)
-                        throw new UsageException(
-                            "nothing was deleted, as a delete needs a context: omit --blind or the empty --context");
-                    await key.PrintNotFoundAsync(parsed, dynamo, cancellation);
-                    return ExitCodes.NotFound;
+                    if (!(await dynamo.GetAsync(target, settings, cancellation)).IsFound) return null;
+                    throw new UsageException(
+                        "nothing was deleted, as a delete needs a context: omit --blind or the empty --context");
                 }
-                var deleting = write.IsIfUnchanged(parsed)
-                    ? dynamo.DeleteIfUnchangedAsync(target, context, settings, cancellation)
-                    : dynamo.DeleteAsync(target, context, settings, cancellation);
-                Receipt.Print(key.KeyText(parsed), await deleting, "deleted", parsed.GetValue(key.Json));
-                return ExitCodes.Done;
+                return write.IsIfUnchanged(parsed)
+                    ? await dynamo.DeleteIfUnchangedAsync(target, seen, settings, cancellation)
+                    : await dynamo.DeleteAsync(target, seen, settings, cancellation);
+            }
+
+            async Task<PutResult?> ReadAndDeleteAsync()
+            {
+                var got = await write.ReadAsync(dynamo, target, settings, cancellation);
+                if (got.Context.IsNone) return null;
+                // A key without a value gets a tombstone too: an expired value is still stored.
+                var deleted = await DeleteAsync(got.Context);
+                return got.IsFound ? deleted : null;
             }
         });
         return command;

@@ -38,7 +38,8 @@ internal static class PutCommand
 
             async Task<PutResult> ReadAndPutAsync()
             {
-                var context = await write.ContextAsync(parsed, dynamo, key.Key(parsed), settings, cancellation);
+                var context = write.GivenContext(parsed)
+                    ?? (await write.ReadAsync(dynamo, key.Key(parsed), settings, cancellation)).Context;
                 return await (write.IsIfUnchanged(parsed)
                     ? dynamo.PutIfUnchangedAsync(key.Key(parsed), bytes, context, settings, cancellation)
                     : dynamo.PutAsync(key.Key(parsed), bytes, context, settings, cancellation));

@@ -14,13 +14,25 @@ internal static class ResolveCommand
     public static Command Create()
     {
         var key = new KeyOptions(isWrite: true);
-        var number = new Argument<int?>("number") { Description = "The number of the sibling to keep. If omitted, lists them and prompts.", Arity = ArgumentArity.ZeroOrOne };
+        var number = new Argument<int?>("number") { Description = "The sibling to keep, from 1; needs --context. If omitted, lists them and prompts.", Arity = ArgumentArity.ZeroOrOne };
         var ttl = CommandLine.Ttl("New time to live: a number with ms, s, m, h or d, or never. Default: the bucket's TTL, not the sibling's.");
-        var command = key.AddTo(new Command("resolve", "Keeps one of a key's siblings and discards the others.") { number, ttl });
+        var context = new Option<string?>("--context")
+        {
+            Description = "The context of the 'get --json' that showed the siblings. Exits 4 if the key has changed since.",
+        };
+        var command = key.AddTo(
+            new Command("resolve", "Keeps one of a key's siblings and discards the others.") { number, context, ttl });
         command.SetAction(async (parsed, cancellation) =>
         {
+            DynamoContext? seen = parsed.GetValue(context) is { } text ? DynamoContext.Parse(text) : null;
+            if (seen is null && parsed.GetValue(number) is not null)
+                throw new UsageException(
+                    "a sibling's number needs --context: pass the context that 'dynamo get --json' printed with the "
+                    + "siblings, or omit the number to choose from a list");
             var dynamo = await Connections.ClientAsync(await key.ClientAsync(parsed, cancellation), cancellation);
             var got = await dynamo.GetAsync(key.Key(parsed), key.Settings(parsed), cancellation);
+            if (seen is not null && seen != got.Context)
+                throw new DynamoConditionException("the key has changed since --context was read: get it again", got.Context);
             if (!got.IsFound)
             {
                 await key.PrintNotFoundAsync(parsed, dynamo, cancellation);

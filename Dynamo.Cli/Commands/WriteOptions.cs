@@ -15,9 +15,7 @@ internal sealed class WriteOptions(bool isDelete = false)
 
     private readonly Option<bool> _ifUnchanged = CommandLine.Flag(
         "--if-unchanged",
-        "Write only if the key is unchanged since --context was read. Exact with --require-linearizable. "
-        + "Without --context, the command reads the key first, and so replaces any value that it finds, "
-        + "such as another holder's lease.");
+        "Write only if the key is unchanged since --context was read, which it needs. Exact with --require-linearizable.");
 
     private readonly Option<bool> _resend = CommandLine.Flag(
         "--resend",
@@ -35,8 +33,6 @@ internal sealed class WriteOptions(bool isDelete = false)
 
     public bool IsIfUnchanged(ParseResult parsed) => parsed.GetValue(_ifUnchanged);
 
-    public bool ReadsContext(ParseResult parsed) => parsed.GetValue(_context) is null && !parsed.GetValue(_blind);
-
     /// <summary>The write says how it takes what the key holds.</summary>
     public bool IsAny(ParseResult parsed) => parsed.GetValue(_context) is not null || parsed.GetValue(_blind) || parsed.GetValue(_ifUnchanged);
 
@@ -47,17 +43,29 @@ internal sealed class WriteOptions(bool isDelete = false)
 
     public DynamoClientOptions Over(ParseResult parsed, DynamoClientOptions options) => options with { ResendsPuts = parsed.GetValue(_resend) };
 
-    public async Task<DynamoContext> ContextAsync(ParseResult parsed, DynamoClient dynamo, DynamoKey key, RequestSettings settings, CancellationToken cancellation)
+    /// <returns>Null: the command must read the key's context.</returns>
+    public DynamoContext? GivenContext(ParseResult parsed)
     {
         var given = parsed.GetValue(_context);
         if (given is not null && parsed.GetValue(_blind)) throw new UsageException("--context and --blind cannot be combined");
         if (parsed.GetValue(_blind) && parsed.GetValue(_ifUnchanged)) throw new UsageException("--blind and --if-unchanged cannot be combined");
         if (parsed.GetValue(_blind)) return DynamoContext.None;
         if (given is not null) return DynamoContext.Parse(given);
+        if (IsIfUnchanged(parsed))
+            throw new UsageException("--if-unchanged needs --context: pass the context that your get or put printed with --json");
+        return null;
+    }
+
+    /// <summary>Reads the key before the write. Only a delete learns whether the key has a value.</summary>
+    public async Task<GetResult> ReadAsync(
+        DynamoClient dynamo, DynamoKey key, RequestSettings settings, CancellationToken cancellation)
+    {
         try
         {
-            var got = await dynamo.TryGetContextAsync(key, settings, cancellation);
-            return got.IsDone ? got.Value.Context : throw got.Error;
+            var got = isDelete
+                ? await dynamo.TryGetAsync(key, RequestSettings.Fresh(settings), cancellation)
+                : await dynamo.TryGetContextAsync(key, settings, cancellation);
+            return got.IsDone ? got.Value : throw got.Error;
         }
         catch (DynamoException e) when (e.IsTransient)
         {

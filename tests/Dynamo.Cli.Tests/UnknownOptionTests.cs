@@ -25,4 +25,12 @@ public sealed class UnknownOptionTests
         if (unknown is null) Assert.Null(mistake);
         else Assert.StartsWith($"there is no option {unknown}.", mistake, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_word_with_a_slash_does_not_ask_for_help()
+    {
+        var parsed = Invocation.Parse(CommandTree.Create(), ["put", "/h", "/?"]);
+
+        Assert.Equal(("/h", "/?"), (parsed.GetValue<string>("key"), parsed.GetValue<string>("value")));
+    }
 }

@@ -37,7 +37,7 @@ public sealed partial class DataCommandsTests
             "put ann plain", "put ann --sort 10 --sort-type number ten", "put ann --sort 9 --sort-type number nine",
             "put ann --sort 9.0 --sort-type number 'a\e[2J' --blind", "counter incr ann --sort -1 --sort-type number 5",
             "put ann --sort ff00 --sort-type hex binary", "put ann --sort gone x", "delete ann --sort gone",
-            "put ann --sort r x", "put ann --sort r x --blind", "resolve ann --sort r 2", "explain ann --sort r",
+            "put ann --sort r x", "put ann --sort r x --blind", "resolve ann --sort r", "2", "explain ann --sort r",
             "get ann", "get ann --sort 0xff00 --sort-type hex", "query ann --prefix r",
             "query ann --sort-type number --above -1 --to 9", "query ann --sort-type number --below 9", "list --items",
             "query ann --sort-type number --to 10 --descending --limit 1 --json",

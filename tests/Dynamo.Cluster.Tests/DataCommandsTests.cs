@@ -96,11 +96,11 @@ public sealed partial class DataCommandsTests(ThreeNodes nodes) : IClassFixture<
     {
         string[] lines =
         [
-            "# a conflict, resolved by its number", "put piped one", "put piped two --blind", "frob", "get piped", "resolve piped 2", "get piped",
+            "# a conflict, resolved by its number", "put piped one", "put piped two --blind", "frob", "get piped", "resolve piped", "2", "get piped",
             """set add words "two words" other""", "", "get nothing",
         ];
         var ran = await nodes.Cli.RunOnAsync(lines, "shell");
-        Assert.Matches("^stored: .*\nstored: .*\n2 siblings, written concurrently; a put resolves them:\n(one\ntwo|two\none)\nresolved: .*\n(one|two)\nupdated: .*\n$", ran.Output);
+        Assert.Matches("^stored: .*\nstored: .*\n2 siblings, written concurrently; a put resolves them:\n(one\ntwo|two\none)\n(.*\n){3}Keep .*resolved: .*\n(one|two)\nupdated: .*\n$", ran.Output);
         Assert.Contains("'frob' is not a command", ran.Errors);
         Assert.EndsWith("dynamo: not found: nothing in bucket default\n", ran.Errors);
         Assert.Equal(1, ran.Status);
@@ -136,6 +136,9 @@ public sealed partial class DataCommandsTests(ThreeNodes nodes) : IClassFixture<
     [InlineData("--ttl 10ms is not a duration", "put", "k", "v", "--ttl", "10ms")]
     [InlineData("--if-absent cannot be combined", "put", "k", "v", "--if-absent", "--blind")]
     [InlineData("--blind and --if-unchanged cannot be combined", "put", "k", "v", "--if-unchanged", "--blind")]
+    [InlineData("--if-unchanged needs --context", "put", "k", "v", "--if-unchanged")]
+    [InlineData("--if-unchanged needs --context", "delete", "k", "--if-unchanged")]
+    [InlineData("a sibling's number needs --context", "resolve", "k", "1")]
     [InlineData("the map's update is empty", "map", "update", "k")]
     [InlineData("--incr a=b: b is not a 64-bit integer", "map", "update", "k", "--incr", "a=b")]
     [InlineData("--add nothing is not FIELD=VALUE", "map", "update", "k", "--add", "nothing")]
@@ -174,6 +177,42 @@ public sealed partial class DataCommandsTests(ThreeNodes nodes) : IClassFixture<
         var ran = await nodes.Cli.RunOnAsync(lines, "shell");
         Assert.Matches("^(dynamo: nothing was deleted, as a delete needs a context.*\n){2}dynamo: not found: nothing in bucket default\n$", ran.Errors);
         Assert.EndsWith("\nv\n", ran.Output);
+    }
+
+    [Fact]
+    public async Task A_delete_of_a_key_without_a_value_is_not_found_unless_it_has_a_context()
+    {
+        await DoneAsync("put", "twice", "v");
+        await DoneAsync("delete", "twice");
+        var context = (await GetAsync("twice")).Context;
+
+        await RefusedAsync(1, "dynamo: not found: twice in bucket default\n", "delete", "twice");
+
+        Assert.NotEqual(context, (await GetAsync("twice")).Context);
+        await DoneAsync("delete", "twice", "--context", context);
+    }
+
+    [Fact]
+    public async Task A_sibling_is_chosen_by_its_number_only_if_the_key_is_unchanged()
+    {
+        await nodes.Cli.RunOnAsync(["put chosen a --w 3", "put chosen b --blind --w 3"], "shell");
+        var before = await GetAsync("chosen");
+        await DoneAsync("put", "chosen", "late", "--blind", "--w", "3");
+
+        await RefusedAsync(
+            4, "dynamo: nothing was written: the key has changed since --context was read: get it again\n",
+            "resolve", "chosen", "2", "--context", before.Context);
+
+        var after = await GetAsync("chosen");
+        await DoneAsync("resolve", "chosen", "3", "--context", after.Context);
+        Assert.Equal([after.Values[2]], (await GetAsync("chosen")).Values);
+    }
+
+    private async Task<(string Context, string[] Values)> GetAsync(string key)
+    {
+        using var got = JsonDocument.Parse((await nodes.Cli.RunAsync("get", key, "--json")).Output);
+        var values = got.RootElement.GetProperty("values").EnumerateArray().Select(value => value.GetString()!);
+        return (got.RootElement.GetProperty("context").GetString()!, [.. values]);
     }
 
     // The next update may have another coordinator, and it counts what that one holds.
