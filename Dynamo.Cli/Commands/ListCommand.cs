@@ -38,35 +38,39 @@ internal static class ListCommand
             var options = cluster.Client(parsed) with { Contacts = [.. await cluster.ContactsAsync(parsed, cancellation)], Timeout = cluster.Timeout(parsed) };
             var dynamo = await Connections.ClientAsync(options, cancellation);
             var settings = new RequestSettings(R: parsed.GetValue(r)) { AllowStale = stale.Of(parsed) };
-            // A line at a time would be a system call for each key.
-            await using var output = new StreamWriter(Console.OpenStandardOutput(), new UTF8Encoding(false), 64 << 10);
-            if (parsed.GetValue(buckets))
+            await StandardOutput.WriteUntilClosedAsync(ListAsync);
+            return ExitCodes.Done;
+
+            async Task ListAsync(StreamWriter output)
             {
-                await foreach (var name in dynamo.ListBucketsAsync(settings, cancellation)) output.WriteLine(cluster.IsJson(parsed) ? JsonLine.Of(j => j.WriteString("bucket", name)) : TerminalText.Line(name));
-                return ExitCodes.Done;
-            }
-            var prefixBytes = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
-            var left = parsed.GetValue(limit) ?? long.MaxValue;
-            var (types, hasWarned) = (parsed.GetValue(hex) ? [SortType.Hex] : sortType.Of(parsed), false);
-            for (var token = parsed.GetValue(after) ?? ""; ;)
-            {
-                var page = await dynamo.ListPageAsync(parsed.GetValue(bucket) ?? "default", prefixBytes, token, (int)Math.Min(left, 1000), settings, cancellation);
-                StaleOption.Warn(page.MayBeStale && !hasWarned);
-                hasWarned |= page.MayBeStale;
-                // A script that knows no sort keys would take an item for a plain key.
-                if (!parsed.GetValue(items) && page.Keys.Any(key => key.Sort is not null))
-                    throw new UsageException(
-                        "the listing is incomplete, as the bucket has keys with a sort key: list them with --items");
-                foreach (var key in page.Keys)
-                    output.WriteLine(
-                        cluster.IsJson(parsed) ? JsonLine.Of(j => Write(j, key)) : Format(key, parsed.GetValue(hex), types));
-                left -= page.Keys.Count;
-                if (page.Next is not { } next) return ExitCodes.Done;
-                token = next;
-                if (left > 0) continue;
-                await output.FlushAsync(cancellation);
-                await Console.Error.WriteLineAsync($"dynamo: there may be more: --after {token}");
-                return ExitCodes.Done;
+                if (parsed.GetValue(buckets))
+                {
+                    await foreach (var name in dynamo.ListBucketsAsync(settings, cancellation)) output.WriteLine(cluster.IsJson(parsed) ? JsonLine.Of(j => j.WriteString("bucket", name)) : TerminalText.Line(name));
+                    return;
+                }
+                var prefixBytes = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
+                var left = parsed.GetValue(limit) ?? long.MaxValue;
+                var (types, hasWarned) = (parsed.GetValue(hex) ? [SortType.Hex] : sortType.Of(parsed), false);
+                for (var token = parsed.GetValue(after) ?? ""; ;)
+                {
+                    var page = await dynamo.ListPageAsync(parsed.GetValue(bucket) ?? "default", prefixBytes, token, (int)Math.Min(left, 1000), settings, cancellation);
+                    StaleOption.Warn(page.MayBeStale && !hasWarned);
+                    hasWarned |= page.MayBeStale;
+                    // A script that knows no sort keys would take an item for a plain key.
+                    if (!parsed.GetValue(items) && page.Keys.Any(key => key.Sort is not null))
+                        throw new UsageException(
+                            "the listing is incomplete, as the bucket has keys with a sort key: list them with --items");
+                    foreach (var key in page.Keys)
+                        output.WriteLine(
+                            cluster.IsJson(parsed) ? JsonLine.Of(j => Write(j, key)) : Format(key, parsed.GetValue(hex), types));
+                    await output.FlushAsync(cancellation);
+                    left -= page.Keys.Count;
+                    if (page.Next is not { } next) return;
+                    token = next;
+                    if (left > 0) continue;
+                    await Console.Error.WriteLineAsync($"dynamo: there may be more: --after {token}");
+                    return;
+                }
             }
         });
         return command;

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using Microsoft.Win32.SafeHandles;
 
 namespace Dynamo.Cli.Output;
@@ -38,6 +39,20 @@ internal static partial class StandardOutput
     public static Stream Open() =>
         // A seekable FileStream keeps its own offset, and would overwrite what others write to the same descriptor.
         Redirected() is { CanSeek: false } pipe ? pipe : Console.OpenStandardOutput();
+
+    /// <summary>Writes buffered text, and ends quietly once the pipe's reader, such as `head`, has closed it.</summary>
+    public static async Task WriteUntilClosedAsync(Func<StreamWriter, Task> write)
+    {
+        try
+        {
+            await using var output = new StreamWriter(Open(), new UTF8Encoding(false), 64 << 10);
+            await write(output);
+        }
+        catch (IOException e) when (IsBrokenPipe(e))
+        {
+            // The reader has all that it wants.
+        }
+    }
 
     /// <summary>Syncs the file that the output is redirected to. It does nothing for a pipe.</summary>
     public static void FlushToDisk()
