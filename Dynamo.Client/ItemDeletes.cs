@@ -15,7 +15,10 @@ public static class ItemDeletes
     /// <param name="settings">Overrides of the bucket's options for each request. No read may be stale.</param>
     /// <param name="cancellation">Stops the call. Deletes in flight may still take effect.</param>
     /// <returns>The number of items deleted.</returns>
-    /// <exception cref="DynamoBadRequestException">The prefix or a bound is empty, or the query is invalid.</exception>
+    /// <exception cref="DynamoBadRequestException">
+    /// The query is invalid, the prefix or a bound is empty, or the first item's sort key is an encoded number or time
+    /// and a bound is neither that encoding nor its beginning.
+    /// </exception>
     /// <exception cref="DynamoException">
     /// With <see cref="DynamoException.MayHaveTakenEffect"/> if any item may be gone. Its message has the count so far.
     /// </exception>
@@ -30,8 +33,24 @@ public static class ItemDeletes
         RefuseEmpty("above", query.Above);
         RefuseEmpty("to", query.To);
         RefuseEmpty("below", query.Below);
-        var items = client.QueryAsync(query, RequestSettings.Fresh(settings), cancellation);
+        var fresh = RequestSettings.Fresh(settings);
+        RefuseMismatch(query, await SortBounds.ReadFirstAsync(client, query, fresh, cancellation).ConfigureAwait(false));
+        var items = client.QueryAsync(query, fresh, cancellation);
         return await DeleteAsync(client, items, settings, cancellation).ConfigureAwait(false);
+    }
+
+    /// <param name="query">Selects the items to delete.</param>
+    /// <param name="first">The sort key that the bounds must fit; null: there is none.</param>
+    /// <exception cref="DynamoBadRequestException">A bound is in another encoding.</exception>
+    internal static void RefuseMismatch(DynamoQuery query, DynamoSortKey? first)
+    {
+        if (first is not { } stored) return;
+        if (SortBounds.Mismatches(query, stored).FirstOrDefault() is not var (field, part, encoding)) return;
+        var subject = part == 0 ? $"'{field}'" : $"part {part + 1} of '{field}'";
+        throw DynamoBadRequestException.Of(new(
+            $"nothing was deleted: {subject} is no encoded {encoding}, so it does not compare with sort keys such as "
+            + $"'{stored}': encode it as they are (docs/use/queries.md)",
+            field));
     }
 
     /// <returns>The number of items deleted.</returns>

@@ -33,7 +33,7 @@ internal sealed class DeleteItemsCommand
         var settings = _key.Settings(parsed);
         var dynamo = await Connections.ClientAsync(await _key.ClientAsync(parsed, cancellation), cancellation);
         // A bound in another notation may select every item.
-        if (await _range.FindMismatchAsync(parsed, isStrict: true, ReadFirstAsync) is { } advice)
+        if (await _range.FindMismatchAsync(parsed, dynamo, query, settings, cancellation) is { } advice)
             throw new UsageException($"nothing was deleted: {advice}");
         var deleted = await dynamo.DeleteItemsAsync(query, settings, cancellation);
         if (parsed.GetValue(_key.Json)) JsonLine.Print(json =>
@@ -43,9 +43,5 @@ internal sealed class DeleteItemsCommand
         });
         else await Console.Out.WriteLineAsync($"deleted {Plural.Of(deleted, "item", "items")}");
         return ExitCodes.Done;
-
-        async Task<DynamoItem?> ReadFirstAsync() =>
-            await dynamo.QueryAsync(new(query.Collection) { Limit = 1 }, settings, cancellation)
-                .FirstOrDefaultAsync(cancellation);
     }
 }

@@ -54,7 +54,7 @@ internal sealed class FindCommand
         var options = _cluster.Client(parsed) with { Contacts = [.. await _cluster.ContactsAsync(parsed, cancellation)] };
         var dynamo = await Connections.ClientAsync(options with { Timeout = _cluster.Timeout(parsed) }, cancellation);
         var index = dynamo.DeclaredIndex(parsed.GetValue(_bucket) ?? StorageKey.DefaultBucket, parsed.GetValue(_index)!);
-        await PagePrinter.TryPrintAsync(
+        await PagePrinter.PrintAsync(
             query.Limit, parsed.GetValue(_after),
             (size, token) => index.FindPageAsync(query with { Limit = size }, token, cancellation),
             item => [isJson ? FeedText.JsonOf(new(item.Key, item.Result)) : FeedText.FieldsOf(new(item.Key, item.Result))],

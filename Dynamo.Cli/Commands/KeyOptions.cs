@@ -60,7 +60,7 @@ internal sealed class KeyOptions(
 
     /// <summary>Reads one page for a hint to the user.</summary>
     /// <returns>Null: the page is empty, or the query has failed.</returns>
-    public async Task<DynamoItem?> TryReadFirstItemAsync(
+    private async Task<DynamoItem?> TryReadFirstItemAsync(
         ParseResult parsed, DynamoClient dynamo, CancellationToken cancellation)
     {
         var page = await DynamoResult.OfAsync(

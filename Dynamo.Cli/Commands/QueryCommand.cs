@@ -46,11 +46,12 @@ internal sealed class QueryCommand
         var query = QueryOf(parsed);
         var dynamo = await Connections.ClientAsync(await _key.ClientAsync(parsed, cancellation), cancellation);
         var (key, types, isJson) = (_key.KeyText(parsed), _type.Of(parsed), parsed.GetValue(_key.Json));
-        var isPrinted = await PagePrinter.TryPrintAsync(
+        if (await _range.FindMismatchAsync(parsed, dynamo, query, _key.Settings(parsed), cancellation) is { } advice)
+            throw new UsageException(advice);
+        await PagePrinter.PrintAsync(
             query.Limit, parsed.GetValue(_after),
             (size, token) => dynamo.QueryPageAsync(query with { Limit = size }, token, _key.Settings(parsed), cancellation),
             item => isJson ? [JsonOf(key, item, types)] : LinesOf(item, types), cancellation);
-        if (isPrinted) await WarnOfOtherTypeAsync(parsed, dynamo, cancellation);
         return ExitCodes.Done;
     }
 
@@ -63,13 +64,6 @@ internal sealed class QueryCommand
             Descending = parsed.GetValue(_descending),
             Limit = parsed.GetValue(_limit),
         };
-    }
-
-    private async Task WarnOfOtherTypeAsync(ParseResult parsed, DynamoClient dynamo, CancellationToken cancellation)
-    {
-        var advice = await _range.FindMismatchAsync(
-            parsed, isStrict: false, () => _key.TryReadFirstItemAsync(parsed, dynamo, cancellation));
-        if (advice is not null) await Console.Error.WriteLineAsync($"dynamo: {TerminalText.Line(advice)}");
     }
 
     private static IEnumerable<string> LinesOf(DynamoItem item, SortType[] types)

@@ -47,22 +47,12 @@ internal sealed class RangeOptions(SortTypeOption type)
                 ? new DynamoSortKey((byte[])[.. start.Bytes.Span, (byte)'!']) : key;
     }
 
-    /// <summary>Compares the notation of the bounds with that of the collection's first sort key.</summary>
-    /// <param name="isStrict">Judge by <see cref="SortMismatch.StrictAdviceFor"/>, as a delete must.</param>
-    /// <param name="readFirst">Called only if the notations can differ. Returns null for an empty collection.</param>
+    /// <summary>Compares the notation of the query's bounds with that of the collection's first sort key.</summary>
     /// <returns>Advice for the user; null: the bounds fit.</returns>
-    public async Task<string?> FindMismatchAsync(ParseResult parsed, bool isStrict, Func<Task<DynamoItem?>> readFirst)
+    public async Task<string?> FindMismatchAsync(
+        ParseResult parsed, DynamoClient dynamo, DynamoQuery query, RequestSettings settings, CancellationToken cancellation)
     {
-        var bounds = BoundsOf(parsed);
-        string[] firstParts = [.. bounds.Select(parts => parts[0])];
-        var canDiffer = isStrict ? bounds.Length > 0 : SortMismatch.IsPossible(firstParts, type.Of(parsed));
-        if (!canDiffer) return null;
-        if (await readFirst() is not { } item) return null;
-        return isStrict
-            ? SortMismatch.StrictAdviceFor(bounds, type.Of(parsed), item.Sort)
-            : SortMismatch.AdviceFor(firstParts, type.Of(parsed), item.Sort);
+        var first = await SortBounds.ReadFirstAsync(dynamo, query, settings, cancellation);
+        return first is { } stored ? SortMismatch.AdviceFor(query, type.Of(parsed), stored) : null;
     }
-
-    private string[][] BoundsOf(ParseResult parsed) =>
-        [.. new[] { _from, _above, _to, _below }.Select(bound => bound.PartsOf(parsed)).Where(parts => parts.Length > 0)];
 }

@@ -2,52 +2,39 @@ using Dynamo.Client;
 
 namespace Dynamo.Cli.Options;
 
-/// <summary>Notices that a query's bounds are in another notation than the collection's sort keys.</summary>
+/// <summary>Says which --sort-type the bounds of a query need, if they do not fit the collection's sort keys.</summary>
 internal static class SortMismatch
 {
-    /// <summary>Whether <see cref="AdviceFor"/> can have advice for some collection.</summary>
-    public static bool IsPossible(IEnumerable<string> bounds, IReadOnlyList<SortType> types) => types is [var first, ..]
-        ? first is SortType.Number or SortType.Time && bounds.Any()
-        : bounds.Any(bound => Misleads(bound, SortType.Number) || Misleads(bound, SortType.Time));
-
-    /// <param name="bounds">The first part of each bound, as typed.</param>
-    /// <param name="stored">Some sort key of the collection.</param>
-    /// <returns>Null: the bounds fit the key.</returns>
-    public static string? AdviceFor(IEnumerable<string> bounds, IReadOnlyList<SortType> types, DynamoSortKey stored)
+    /// <param name="query">Has the encoded bounds.</param>
+    /// <param name="types">As given with --sort-type.</param>
+    /// <param name="stored">The collection's first sort key.</param>
+    /// <returns>Null: the bounds fit the key, or the user has asked to compare them as text or bytes.</returns>
+    public static string? AdviceFor(DynamoQuery query, IReadOnlyList<SortType> types, DynamoSortKey stored)
     {
-        if (types is [var given, ..])
+        foreach (var (field, index, encoding) in SortBounds.Mismatches(query, stored))
         {
-            return SortSyntax.FormatParts(stored, [given]) is not null ? null
-                : $"the collection has the sort key '{stored}', which is no encoded {Name(given)}: check --sort-type";
+            if (index >= types.Count) return AdviceToAdd(field, index, encoding);
         }
-        return (
-            from type in (SortType[])[SortType.Number, SortType.Time]
-            where SortSyntax.FormatParts(stored, [type]) is not null
-            from bound in bounds
-            where Misleads(bound, type)
-            select AdviceToAdd(type, bound))
-            .FirstOrDefault();
-    }
-
-    /// <summary>For a delete: judges every part of the bounds, and takes no text for a number unless it is told to.</summary>
-    /// <param name="bounds">The parts of each bound, as typed.</param>
-    /// <param name="stored">Some sort key of the collection.</param>
-    /// <returns>Null: the bounds fit the key.</returns>
-    public static string? StrictAdviceFor(IReadOnlyList<string[]> bounds, IReadOnlyList<SortType> types, DynamoSortKey stored)
-    {
         foreach (var (index, part) in PartsOf(stored).Index())
         {
-            string[] typed = [.. bounds.SelectMany(bound => bound.Skip(index).Take(1))];
-            SortType[] given = [.. types.Skip(index).Take(1)];
-            if (typed.Length == 0) break;
-            if (given.Length == 0 && SortSyntax.Format(part, SortType.Number) is not null)
-                return AdviceToAdd(SortType.Number, typed[0]) + PlaceOf(index);
-            if (AdviceFor(typed, given, part) is { } advice) return advice + PlaceOf(index);
+            if (index < types.Count)
+            {
+                if (types[index] is not (SortType.Number or SortType.Time)) continue;
+                if (SortSyntax.Format(part, types[index]) is not null) continue;
+                return $"the collection has the sort key '{stored}', which is no encoded {Name(types[index])}: "
+                    + $"check --sort-type{PlaceOf(index)}";
+            }
+            // As text, a date sorts below its own midnight: --above would include that item, and --to would miss it.
+            if (SortSyntax.Format(part, SortType.Time) is null) continue;
+            if (IsShortTime(query.Above, index)) return AdviceToAdd("above", index, "time");
+            if (IsShortTime(query.To, index)) return AdviceToAdd("to", index, "time");
         }
         return null;
-
-        static string PlaceOf(int index) => index == 0 ? "" : $" for part {index + 1}";
     }
+
+    private static bool IsShortTime(DynamoSortKey? bound, int index) =>
+        bound is { } key && PartsOf(key).ElementAtOrDefault(index) is var part
+        && SortSyntax.Parse(part.ToString(), SortType.Time) is { } time && time != part;
 
     private static IReadOnlyList<DynamoSortKey> PartsOf(DynamoSortKey key)
     {
@@ -61,11 +48,11 @@ internal static class SortMismatch
         }
     }
 
-    private static string AdviceToAdd(SortType type, string bound) =>
-        $"the sort keys are encoded {Name(type)}s, but '{bound}' is compared as text: add --sort-type {Name(type)}";
+    private static string AdviceToAdd(string field, int index, string encoding) =>
+        $"the sort keys are encoded {encoding}s, but --{field} is compared as text: "
+        + $"write it as a {encoding} and add --sort-type {encoding}{PlaceOf(index)}";
+
+    private static string PlaceOf(int index) => index == 0 ? "" : $" for part {index + 1}";
 
     private static string Name(SortType type) => $"{type}".ToLowerInvariant();
-
-    private static bool Misleads(string bound, SortType type) =>
-        SortSyntax.Parse(bound, type) is { } encoded && encoded != DynamoSortKey.FromText(bound);
 }

@@ -58,7 +58,8 @@ internal sealed class QueryRoutes(NodeAccess node)
         new("DELETE", Pattern, "deleteItems", "keys", "Deletes a page of a collection's items", DeleteAsync)
         {
             Description = "Deletes the items that the same query finds, one by one. Pass `next` as `after` until it is "
-                + "missing. The request is not atomic, and safe to repeat. An empty prefix or bound is refused.",
+                + "missing. The request is not atomic, and safe to repeat. An empty prefix or bound is refused, "
+                + "and so is a bound that is not encoded as the sort keys' numbers or times are.",
             Parameters = [.. Names.Key, .. DeleteOptions],
             Answers =
             [
@@ -85,6 +86,11 @@ internal sealed class QueryRoutes(NodeAccess node)
         var query = QueryOf(http, text, text.SortKey("prefix"));
         var settings = RequestSettings.Fresh(RequestOptions.Of(text));
         var page = await ReadPageAsync(http, text, query, settings);
+        // A later page is judged by its own first item, since the collection's lies behind the earlier pages' tombstones.
+        var first = string.IsNullOrEmpty(text.Text("after"))
+            ? await SortBounds.ReadFirstAsync(node.Client, query, settings, http.RequestAborted)
+            : page.Items.Select(item => item.Key.Sort).FirstOrDefault();
+        ItemDeletes.RefuseMismatch(query, first);
         var deleted = await ItemDeletes.DeleteAsync(
             node.Client, page.Items.ToAsyncEnumerable(), settings, http.RequestAborted);
         await Answer.JsonAsync(http, new DeletedItemsDocument(deleted, page.Next), HttpJson.Plain.DeletedItemsDocument);

@@ -98,19 +98,6 @@ public sealed class ImportSortTests
         Assert.StartsWith("0x32", SortSyntax.Show(key, [SortType.Number]), StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("10", null, "p5009", "add --sort-type number")]
-    [InlineData("2030-01-31", null, "2030-01-31T09:30:00.0000000Z b7", "add --sort-type time")]
-    [InlineData("10", "Number", "9", "check --sort-type")]
-    [InlineData("10", null, "9", null)]
-    [InlineData("10", "Number", "p5009 b7", null)]
-    public void A_bound_in_another_notation_gets_advice(string bound, string? type, string stored, string? advice)
-    {
-        SortType[] types = type is null ? [] : [Enum.Parse<SortType>(type)];
-        Assert.True(SortMismatch.IsPossible([bound], types));
-        Assert.Equal(advice, SortMismatch.AdviceFor([bound], types, stored)?.Split(": ")[^1]);
-    }
-
     private static (string[] Rows, List<string> Notices) Import(string file, params SortField[] sort)
     {
         using var input = new TextInput(new MemoryStream(Encoding.UTF8.GetBytes(file)));

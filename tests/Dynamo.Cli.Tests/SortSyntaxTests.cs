@@ -53,19 +53,29 @@ public sealed class SortSyntaxTests
     }
 
     [Theory]
-    [InlineData("bob 15", "", "bob #5", "add --sort-type number for part 2")]
-    [InlineData("bob 15", "Text Number", "bob five", "check --sort-type for part 2")]
-    [InlineData("1,000", "", "#5", "add --sort-type number")]
-    [InlineData("bob 15", "Text Number", "bob #5", null)]
-    [InlineData("bob", "", "bob #5", null)]
-    [InlineData("15", "", "5", null)]
-    public void A_delete_checks_every_part_of_its_bounds(string bound, string types, string stored, string? advice)
+    [InlineData("--below 10", "p5009", "add --sort-type number")]
+    [InlineData("--below 90d", "2030-01-31T09:30:00.0000000Z b7", "add --sort-type time")]
+    [InlineData("--above 2030-01-31", "2030-01-31T00:00:00.0000000Z", "add --sort-type time")]
+    [InlineData("--to bob --to 15", "bob p5005", "add --sort-type number for part 2")]
+    [InlineData("--to 10 --sort-type number", "9", "check --sort-type")]
+    [InlineData("--to 10 --sort-type number", "2030-01-31T00:00:00.0000000Z", "check --sort-type")]
+    [InlineData("--to bob --to 15 --sort-type text --sort-type number", "bob five", "check --sort-type for part 2")]
+    [InlineData("--to bob --to 15 --sort-type text --sort-type number", "bob p5005", null)]
+    [InlineData("--below 2030-04", "2030-01-31T00:00:00.0000000Z", null)]
+    [InlineData("--to 10 --sort-type number", "p5009 b7", null)]
+    [InlineData("--to q --sort-type text", "p5009", null)]
+    [InlineData("--to bob", "bob p5005", null)]
+    [InlineData("--to 15", "5", null)]
+    public void A_bound_in_another_notation_gets_advice(string options, string stored, string? advice)
     {
-        var key = DynamoSortKey.FromParts(
-            stored.Split(' ').Select(part => part[0] == '#' ? DynamoSortKey.ParseNumber(part[1..]) : DynamoSortKey.FromText(part)));
-        SortType[] given = [.. types.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Enum.Parse<SortType>)];
+        var type = new SortTypeOption("");
+        var range = new RangeOptions(type);
+        var parsed = range.AddTo(new System.CommandLine.Command("query")).Parse(options);
 
-        Assert.Equal(advice, SortMismatch.StrictAdviceFor([bound.Split(' ')], given, key)?.Split(": ")[^1]);
+        var said = SortMismatch.AdviceFor(range.QueryOf(parsed, new DynamoKey("k")), type.Of(parsed), stored);
+
+        if (advice is null) Assert.Null(said);
+        else Assert.EndsWith(advice, said, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -46,6 +46,18 @@ public sealed class ItemDeletesTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task A_bound_in_another_encoding_deletes_nothing()
+    {
+        await node.Client.OverwriteAsync(_key with { Sort = DynamoSortKey.FromNumber(1) }, new byte[1]);
+
+        var refusal = await Assert.ThrowsAsync<DynamoBadRequestException>(
+            () => node.Client.DeleteItemsAsync(new(_key) { Above = "27" }));
+
+        Assert.Equal("above", refusal.Field);
+        Assert.Equal(1, await node.Client.DeleteItemsAsync(new(_key) { Prefix = "p", To = DynamoSortKey.FromNumber(27) }));
+    }
+
+    [Fact]
     public async Task An_item_of_a_linearizable_bucket_that_has_changed_since_the_query_is_read_again()
     {
         var (client, script) = ScriptWithItems(1);

@@ -157,6 +157,19 @@ public sealed class ItemTests(HttpNode node) : IClassFixture<HttpNode>
     }
 
     [Fact]
+    public async Task A_delete_of_numbered_items_refuses_a_plain_number_on_every_page()
+    {
+        await PutAsync("p5001", "p5002");
+        var range = $"{Bucket}/collections/k?above=27&limit=1";
+        var next = (await node.GetAsync(range)).Json.GetProperty("next");
+
+        HttpNode.AssertProblem(await node.SendAsync("DELETE", range, null), 400, "no encoded number");
+        HttpNode.AssertProblem(await node.SendAsync("DELETE", $"{range}&after={next}", null), 400, "no encoded number");
+
+        Assert.Equal("""{"deleted":2}""", (await node.SendAsync("DELETE", $"{Bucket}/collections/k?above=o", null)).Text);
+    }
+
+    [Fact]
     public async Task A_delete_of_a_collection_takes_a_page_of_its_range_at_a_time()
     {
         await PutAsync("a", "b", "b", "c", "d", "e");
