@@ -4,8 +4,6 @@ using Dynamo.Core.Indexes;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
-using Dynamo.Core.Versioning;
-using Dynamo.Core.Wire;
 using Dynamo.Protocol;
 
 namespace Dynamo.Client;
@@ -41,11 +39,14 @@ public sealed partial class DynamoClient
     /// <summary>One page of a listing; see <see cref="ListAsync"/>.</summary>
     /// <param name="bucket">The bucket.</param>
     /// <param name="prefix">The first bytes of the keys wanted; empty: all keys.</param>
-    /// <param name="token">The previous page's token, or empty for the first page. It is valid for ever, on any node.</param>
+    /// <param name="token">
+    /// The previous page's token, or empty for the first page. It is valid for ever and on any node, but only for the
+    /// same bucket and prefix.
+    /// </param>
     /// <param name="max">From 1 to 1000 keys. A page that would take more than a second to fill has fewer, or none, before the end.</param>
     /// <param name="settings">R, and the timeout of each partition.</param>
     /// <param name="cancellation">Cancels the wait.</param>
-    /// <exception cref="DynamoBadRequestException">The token is not one of a listing.</exception>
+    /// <exception cref="DynamoBadRequestException">The token is not one of this listing.</exception>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public async Task<ListPage> ListPageAsync(
         string bucket, ReadOnlyMemory<byte> prefix, string token, int max = KeysPerPage, RequestSettings? settings = null, CancellationToken cancellation = default)
@@ -54,7 +55,8 @@ public sealed partial class DynamoClient
         if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new DynamoBadRequestException(reason);
         if (max is < 1 or > KeysPerPage) throw new DynamoBadRequestException($"the page size must be between 1 and {KeysPerPage} (got {max})");
         var (keys, began, mayBeStale) = (new List<DynamoKey>(), Now, false);
-        ListPlace? start = PlaceOf(token), place = start;
+        var scope = ListToken.ScopeOf(bucket, prefix.Span);
+        ListPlace? start = ListToken.PlaceOf(token, scope), place = start;
         // Requests that were sent ahead outlive even a call that succeeds, so they get a copy of the prefix.
         var (dead, requests) = (0, RequestsOf(bucket, prefix.ToArray(), settings, cancellation));
         do
@@ -75,7 +77,7 @@ public sealed partial class DynamoClient
             }
         }
         while (place is not null && keys.Count < max && Now - began < PageTime);
-        return new ListPage(keys, place is { } next ? TokenOf(next) : null) { MayBeStale = mayBeStale };
+        return new ListPage(keys, TokenOf(place, scope)) { MayBeStale = mayBeStale };
     }
 
     /// <summary>Lists the names of all buckets with a key, in no order. The bucket of index entries is left out.</summary>
@@ -108,12 +110,13 @@ public sealed partial class DynamoClient
     /// <summary>One page of the keys of all buckets. It may include deleted keys. Needs <see cref="CanListAll"/>.</summary>
     internal async Task<ListPage> ListAllPageAsync(ReadOnlyMemory<byte> prefix, string token, RequestSettings settings)
     {
-        var request = new ListRequest(0, PlaceOf(token), "", prefix, KeysPerPage, settings, 0) { SpansBuckets = true };
+        var scope = ListToken.ScopeOf("", prefix.Span);
+        var place = ListToken.PlaceOf(token, scope);
+        var request = new ListRequest(0, place, "", prefix, KeysPerPage, settings, 0) { SpansBuckets = true };
         var reply = await AskAsync(ResultForm.List, request, settings, default).ConfigureAwait(false);
         var entries = EntriesBucket;
         return new ListPage(
-            [.. reply.Keys.Where(key => key.Bucket != entries).Select(DynamoKey.Of)], reply.Next is { } next
-                ? TokenOf(next) : null);
+            [.. reply.Keys.Where(key => key.Bucket != entries).Select(DynamoKey.Of)], TokenOf(reply.Next, scope));
     }
 
     /// <summary>
@@ -131,30 +134,9 @@ public sealed partial class DynamoClient
             ResultForm.List, new ListRequest(0, place, bucket, prefix, max, asked, 0) { Stale = asked.Stale }, asked, cancellation));
     }
 
-    internal static string TokenOf(ListPlace place)
-    {
-        var to = new ByteWriter();
-        to.Fixed64(place.From.Value);
-        to.Bytes(place.After?.Encoded ?? []);
-        return ContextToken.ToText(to.Written);
-    }
-
-    internal static ListPlace PlaceOf(string token)
-    {
-        ArgumentNullException.ThrowIfNull(token);
-        if (token.Length == 0) return ListPlace.Start;
-        try
-        {
-            var from = new ByteReader(ContextToken.FromText(token));
-            var (first, after) = (new Token(from.Fixed64()), from.Bytes());
-            from.End();
-            return new ListPlace(first, after.IsEmpty ? null : StorageKey.FromEncoded(after.Span));
-        }
-        catch (Exception e) when (e is MalformedBytesException or BadContextException)
-        {
-            throw DynamoBadRequestException.Of(new($"'{token}' is not the token of a listing", "after", "the token `next` of a page"));
-        }
-    }
+    // A node of 0.14.0 may get the token next, and would refuse one with a scope.
+    private string? TokenOf(ListPlace? next, ulong scope) =>
+        next is { } place ? ListToken.Of(place, Level >= FeatureLevel.V0150 ? scope : null) : null;
 }
 
 /// <summary>One page of a listing.</summary>

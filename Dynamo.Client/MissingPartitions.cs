@@ -58,10 +58,10 @@ internal sealed class MissingPartitions(Func<HashRing> ring)
         }
         catch (DynamoQuorumException e)
         {
-            var (at, table) = (DynamoClient.PlaceOf(token).Token, ring());
+            var (at, table) = (ListToken.PlaceOf(token).Token, ring());
             Add(at, e);
             var next = table.PartitionOf(at) + 1;
-            return new([], next == table.PartitionCount ? null : DynamoClient.TokenOf(new(table.Tokens(next).First, null)));
+            return new([], next == table.PartitionCount ? null : ListToken.Of(new(table.Tokens(next).First, null)));
         }
     }
 

@@ -39,7 +39,7 @@ internal sealed class ListingRoutes(NodeAccess node)
             Parameters =
             [
                 Names.Bucket, new("prefix", ParameterPlace.Query, typeof(string), "Key prefix, percent-encoded. Default: all keys."),
-                new("after", ParameterPlace.Query, typeof(string), "The `next` token of the previous page. Default: from the start."),
+                new("after", ParameterPlace.Query, typeof(string), "The `next` token of the previous page. Repeat the prefix. Default: from the start."),
                 new("limit", ParameterPlace.Query, typeof(int), $"Maximum keys per page, 1 to {KeysPerPage}. Any page may be short or empty. Default {KeysPerPage}."),
                 new("values", ParameterPlace.Query, typeof(bool), "true: add each key's result, as in batch-get."),
                 new(

@@ -16,7 +16,7 @@ internal static class ClientTargets
 
     /// <summary>The text that names the next page of a listing.</summary>
     public static readonly Target ListTokens = new("list-tokens", DecodeListToken, () =>
-        [ByteNotes.Text(DynamoClient.TokenOf(ListPlace.Start)), ByteNotes.Text(DynamoClient.TokenOf(new ListPlace(Cart.Token, Cart)))]);
+        [ByteNotes.Text(ListToken.Of(ListPlace.Start)), ByteNotes.Text(ListToken.Of(new ListPlace(Cart.Token, Cart), scope: 1))]);
 
     private static Action? DecodeContext(byte[] input)
     {
@@ -68,8 +68,8 @@ internal static class ClientTargets
     {
         try
         {
-            var place = DynamoClient.PlaceOf(System.Text.Encoding.UTF8.GetString(input));
-            return () => Target.Demand(DynamoClient.PlaceOf(DynamoClient.TokenOf(place)) == place, "a token that was written again names another place");
+            var place = ListToken.PlaceOf(System.Text.Encoding.UTF8.GetString(input));
+            return () => Target.Demand(ListToken.PlaceOf(ListToken.Of(place)) == place, "a token that was written again names another place");
         }
         catch (DynamoBadRequestException)
         {

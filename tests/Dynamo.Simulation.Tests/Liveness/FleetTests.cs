@@ -24,7 +24,7 @@ public sealed class FleetTests
         var (ring, began) = (cluster.State.Ring.Serving, world.Now);
         foreach (var key in keys)
         {
-            var token = DynamoClient.TokenOf(new(ring.Tokens(ring.PartitionOf(key.ToStorageKey().Token)).First, null));
+            var token = ListToken.Of(new(ring.Tokens(ring.PartitionOf(key.ToStorageKey().Token)).First, null));
             cluster.Run(client.ListPageAsync("default", default, token, max: 1), Limit);
         }
         var serial = (world.Now - began) / keys.Length * ring.PartitionCount;
