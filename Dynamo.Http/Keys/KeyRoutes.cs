@@ -50,14 +50,15 @@ internal sealed class KeyRoutes(NodeAccess node)
             Answers =
             [
                 new(
-                    200, "The value with its stored Content-Type, or the document if Accept is application/json.",
-                    typeof(KeyDocument), MediaTypes.Bytes, MediaTypes.Text, MediaTypes.Json, MediaTypes.Any)
+                    200, "The value with its stored Content-Type. "
+                        + $"A data type comes in the wrapper, as does any value if Accept names {MediaTypes.Wrapper}.",
+                    typeof(KeyDocument), MediaTypes.Bytes, MediaTypes.Text, MediaTypes.Wrapper, MediaTypes.Any)
                 {
                     Headers = [.. ResponseHeaders.Read, ResponseHeaders.Encoding],
                 },
                 new(
                     300, "Siblings: concurrent writes. Put one value with this context to resolve them.",
-                    typeof(KeyDocument), MediaTypes.Json, MediaTypes.Multipart) { Headers = ResponseHeaders.Version },
+                    typeof(KeyDocument), MediaTypes.Wrapper, MediaTypes.Multipart) { Headers = ResponseHeaders.Version },
                 new(304, "The key is unchanged.") { Headers = ResponseHeaders.Read },
                 Failures.NotFound, Failures.NotLinearizable, Failures.Condition, .. Failures.Request,
             ],

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Unicode;
 using Dynamo.Client;
@@ -14,9 +13,6 @@ namespace Dynamo.Http.Keys;
 /// <summary>Sends what a key holds, in the form that the request prefers.</summary>
 internal static class Values
 {
-    private static readonly ImmutableArray<string> OfOne = [MediaTypes.Bytes, MediaTypes.Json];
-    private static readonly ImmutableArray<string> OfText = [MediaTypes.Bytes, MediaTypes.Text, MediaTypes.Json];
-
     // Stored HTML and SVG get an opaque origin and run no script, so they cannot use the admin page's credentials.
     private const string Sandbox = "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:";
 
@@ -45,30 +41,35 @@ internal static class Values
         await Answer.SendAsync(http, got.Values[0], type);
     }
 
-    /// <returns>The Content-Type for the value's own bytes; null if the request prefers the JSON document.</returns>
+    /// <returns>The Content-Type for the value's own bytes; null if the request prefers the wrapper.</returns>
     private static string? TypeOf(HttpRequest request, ReadOnlySpan<byte> value, ValueMetadata stored)
     {
-        var isText = stored.ContentEncoding is null && Utf8.IsValid(value);
-        var generic = MediaTypes.Preferred(request, isText ? OfText : OfOne);
         var own = MediaTypeHeaderValue.TryParse(stored.ContentType, out var parsed)
             ? parsed.MediaType.ToString().Replace(" ", "", StringComparison.Ordinal) : MediaTypes.Bytes;
-        // A request for application/json gets the document, even if the value is JSON itself.
-        var preferred = generic == MediaTypes.Json
-            ? MediaTypes.Preferred(request, generic, own) : MediaTypes.Preferred(request, own, generic);
-        if (generic == MediaTypes.Json && preferred == generic) return null;
+        var isText = stored.ContentEncoding is null && Utf8.IsValid(value);
+        var preferred = isText
+            ? MediaTypes.Preferred(request, own, MediaTypes.Bytes, MediaTypes.Text)
+            : MediaTypes.Preferred(request, own, MediaTypes.Bytes);
+        // A client that asks for any JSON would take the wrapper for its own value, and write it back.
+        var wantsWrapper = MediaTypes.IsNamed(request, MediaTypes.Wrapper)
+            && MediaTypes.Preferred(request, MediaTypes.Wrapper, preferred) == MediaTypes.Wrapper;
+        if (wantsWrapper) return null;
         if (preferred == own) return stored.ContentType ?? own;
-        return generic == MediaTypes.Text ? $"{MediaTypes.Text}; charset=utf-8" : generic;
+        return preferred == MediaTypes.Text ? $"{MediaTypes.Text}; charset=utf-8" : preferred;
     }
 
     // A body must not change under its ETag, so the TTL of a 200 is only in the header.
     private static GetResult WithoutTtl(GetResult got) =>
         got with { Metadata = [.. got.Metadata.Select(m => m with { Ttl = null })], DataTtl = null };
 
-    private static Task DocumentAsync(HttpContext http, DynamoKey key, GetResult got, int status) =>
-        Answer.JsonAsync(http, KeyDocument.Of(key, got), HttpJson.Plain.KeyDocument, status);
+    private static Task DocumentAsync(HttpContext http, DynamoKey key, GetResult got, int status)
+    {
+        var body = JsonSerializer.SerializeToUtf8Bytes(KeyDocument.Of(key, got), HttpJson.Plain.KeyDocument);
+        return Answer.SendAsync(http, body, MediaTypes.Wrapper, status);
+    }
 
     private static Task SiblingsAsync(HttpContext http, DynamoKey key, GetResult got) =>
-        MediaTypes.Preferred(http.Request, MediaTypes.Json, MediaTypes.Multipart) == MediaTypes.Json
+        MediaTypes.Preferred(http.Request, MediaTypes.Wrapper, MediaTypes.Multipart) == MediaTypes.Wrapper
             ? DocumentAsync(http, key, got, StatusCodes.Status300MultipleChoices) : PartsAsync(http, got);
 
     // A random boundary of 128 bits is in no value.

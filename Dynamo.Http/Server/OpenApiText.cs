@@ -94,7 +94,7 @@ internal static class OpenApiText
             var content = new Dictionary<string, OpenApiMediaType>();
             foreach (var type in answer.MediaTypes)
             {
-                var isDocument = type is MediaTypes.Json or MediaTypes.Problem or MediaTypes.Events
+                var isDocument = type is MediaTypes.Json or MediaTypes.Wrapper or MediaTypes.Problem or MediaTypes.Events
                     || answer.MediaTypes is [MediaTypes.Lines, ..];
                 content[type] = new OpenApiMediaType { Schema = await SchemaAsync(isDocument ? answer.Type ?? typeof(KeyDocument) : null, context, cancellation) };
             }

@@ -4,6 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const RETRYABLE = [429, 503, 504];
 const READ_OPTIONS = ['sort', 'n', 'r', 'pr', 'timeout', 'require-linearizable'];
 const UPDATE_ATTEMPTS = 20;
+// Asks for a key's values in a wrapper. Nodes before 0.15.0 know the wrapper as application/json.
+const ACCEPT = 'application/vnd.dynamo.key+json, application/json;q=0.9';
 const siblingsOf = document => (document.values ?? []).map(value => JSON.parse(value)).concat(document.data ?? []);
 
 export class DynamoError extends Error {
@@ -17,7 +19,7 @@ export class Bucket {
   // The timeout must exceed the ten seconds between the lines of an idle feed.
   constructor(nodes, name, { token, timeoutMs = 15_000 } = {}) {
     Object.assign(this, { nodes, name, timeoutMs });
-    this.headers = { Accept: 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
+    this.headers = { Accept: ACCEPT, ...(token && { Authorization: `Bearer ${token}` }) };
   }
 
   /** Returns the key's siblings: none, one, or several after concurrent writes. */

@@ -14,12 +14,14 @@ import uuid
 
 NODE = os.environ.get("DYNAMO_URL", "http://127.0.0.1:8100")
 CONTEXT = "X-Dynamo-Context"
+# Asks for a key's values in a wrapper. Nodes before 0.15.0 know the wrapper as application/json.
+ACCEPT = "application/vnd.dynamo.key+json, application/json;q=0.9"
 
 
 def send(method, user, headers, body=None, expected=(200,)):
     """Returns the status, the context and the JSON body of the response."""
     url = f"{NODE}/buckets/carts/keys/{urllib.parse.quote(user, safe='')}"
-    request = urllib.request.Request(url, body, {"Accept": "application/json", **headers}, method=method)
+    request = urllib.request.Request(url, body, {"Accept": ACCEPT, **headers}, method=method)
     try:
         response = urllib.request.urlopen(request, timeout=30)
     except urllib.error.HTTPError as error:

@@ -11,6 +11,8 @@ RETRYABLE = (429, 503, 504)
 NETWORK_ERRORS = (OSError, http.client.HTTPException)
 READ_OPTIONS = ("sort", "n", "r", "pr", "timeout", "require-linearizable")
 UPDATE_ATTEMPTS = 20
+# Asks for a key's values in a wrapper. Nodes before 0.15.0 know the wrapper as application/json.
+ACCEPT = "application/vnd.dynamo.key+json, application/json;q=0.9"
 
 
 class DynamoError(Exception):
@@ -24,7 +26,7 @@ class Bucket:
     # The timeout must exceed the ten seconds between the lines of an idle feed.
     def __init__(self, nodes, name, token=None, timeout=15):
         self.nodes, self.name, self.timeout = list(nodes), name, timeout
-        self.headers = {"Accept": "application/json", **({"Authorization": f"Bearer {token}"} if token else {})}
+        self.headers = {"Accept": ACCEPT, **({"Authorization": f"Bearer {token}"} if token else {})}
 
     def get(self, key, **options):
         """Returns the key's siblings: none, one, or several after concurrent writes."""

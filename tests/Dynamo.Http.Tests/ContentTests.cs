@@ -5,6 +5,7 @@ namespace Dynamo.Http.Tests;
 public sealed class ContentTests(HttpNode node) : IClassFixture<HttpNode>
 {
     private const string Json = "application/json", Bytes = "application/octet-stream";
+    private const string Wrapper = "application/vnd.dynamo.key+json";
     private readonly string _path = $"/buckets/b/keys/{Guid.NewGuid()}";
 
     [Fact]
@@ -37,6 +38,11 @@ public sealed class ContentTests(HttpNode node) : IClassFixture<HttpNode>
     [InlineData("text/html; charset=koi8-r", "text/html,*/*;q=0.8", "text/html; charset=koi8-r")]
     [InlineData("image/svg+xml", "image/*, application/json;q=0.5", "image/svg+xml")]
     [InlineData(Json, "application/json, text/plain, */*", Json)]
+    [InlineData(Json, Json, Json)]
+    [InlineData("application/ld+json", Json, "application/ld+json")]
+    [InlineData("application/x-www-form-urlencoded", Json, "application/x-www-form-urlencoded")]
+    [InlineData(Json, $"{Wrapper};q=0.5, {Json}", Json)]
+    [InlineData("image/png", $"{Wrapper};q=0", "image/png")]
     [InlineData("image/png", Bytes, Bytes)]
     [InlineData("text/html", "text/plain", "text/plain; charset=utf-8")]
     [InlineData("no media type", "*/*", "no media type")]
@@ -48,6 +54,22 @@ public sealed class ContentTests(HttpNode node) : IClassFixture<HttpNode>
         Assert.Equal(("v", expected), (got.Text, Header(got, "Content-Type")));
         Assert.StartsWith("sandbox; default-src 'none'", Header(got, "Content-Security-Policy"));
         Assert.Equal("nosniff", Header(got, "X-Content-Type-Options"));
+    }
+
+    [Theory]
+    [InlineData(Wrapper)]
+    [InlineData($"{Wrapper}, {Json};q=0.9")]
+    [InlineData($"{Json};q=0.9, {Wrapper}")]
+    [InlineData($"*/*, {Wrapper}")]
+    public async Task A_request_that_names_the_wrapper_gets_it_for_one_value_and_for_siblings(string accept)
+    {
+        foreach (var (status, siblings) in new[] { (200, 1), (300, 2) })
+        {
+            await PutAsync(Json);
+            var got = await node.GetAsync(_path, ("Accept", accept));
+            Assert.Equal((status, Wrapper), (got.Status, got.Type));
+            Assert.Equal(siblings, got.Json.GetProperty("values").GetArrayLength());
+        }
     }
 
     [Fact]
@@ -79,13 +101,13 @@ public sealed class ContentTests(HttpNode node) : IClassFixture<HttpNode>
     {
         var missing = await node.GetAsync(_path);
         await PutAsync(Json, "gzip", "?ttl=1h");
-        var (raw, document) = (await node.GetAsync(_path), await node.GetAsync(_path, ("Accept", Json)));
+        var (raw, document) = (await node.GetAsync(_path), await node.GetAsync(_path, ("Accept", Wrapper)));
         Assert.EndsWith("""[{"contentType":"application/json","contentEncoding":"gzip"}]}""", document.Text);
         Assert.Equal("", Header(document, "Content-Encoding"));
         var (tag, rawTag) = (Header(document, "ETag"), Header(raw, "ETag"));
         Assert.Equal(200, (await node.GetAsync(_path, ("If-None-Match", tag))).Status);
-        Assert.Equal(200, (await node.GetAsync(_path, ("Accept", Json), ("If-None-Match", rawTag))).Status);
-        var same = await node.GetAsync(_path, ("Accept", Json), ("If-None-Match", tag));
+        Assert.Equal(200, (await node.GetAsync(_path, ("Accept", Wrapper), ("If-None-Match", rawTag))).Status);
+        var same = await node.GetAsync(_path, ("Accept", Wrapper), ("If-None-Match", tag));
         Assert.Equal((304, tag, "Accept"), (same.Status, Header(same, "ETag"), Header(same, "Vary")));
         Assert.All([missing, raw, same], response => Assert.Equal("no-cache", Header(response, "Cache-Control")));
         Assert.Equal(200, (await node.PutAsync(_path, "next", ("If-Match", tag))).Status);

@@ -22,7 +22,7 @@ public sealed class ItemTests(HttpNode node) : IClassFixture<HttpNode>
         Assert.Equal(200, (await node.PutAsync(item, "two", ("If-Match", $"\"{put.Context}\""))).Status);
         Assert.StartsWith(
             """{"key":"k","sort":{"base64":"ACsv/w=="},"values":["two"]""",
-            (await node.GetAsync(item, ("Accept", "application/json"))).Text);
+            (await node.GetAsync(item, ("Accept", "application/vnd.dynamo.key+json"))).Text);
         Assert.Contains("\"two\"", (await node.GetAsync($"/admin/preview?bucket={_name}&key=k&sort=%00%2B%2F%FF")).Text);
         Assert.Contains("k[0x002b2fff]", (await node.GetAsync($"/admin/explain/{_name}/k?sort=%00%2B%2F%FF")).Text);
         Assert.Equal(200, (await node.SendAsync("DELETE", item, null)).Status);

@@ -17,7 +17,7 @@ public sealed class KeyTests(HttpNode node) : IClassFixture<HttpNode>
         var got = await node.GetAsync(path);
         Assert.Equal((200, "apple", "text/plain", $"\"{got.Context}\""), (got.Status, got.Text, got.Type, got.Message.Headers.ETag!.Tag));
         Assert.Equal("text/plain", (await node.GetAsync(path, ("Accept", "text/plain"))).Type);
-        Assert.Equal("apple", (await node.GetAsync(path, ("Accept", "application/json"))).Json.GetProperty("values")[0].GetString());
+        Assert.Equal("apple", (await node.GetAsync(path, ("Accept", "application/vnd.dynamo.key+json"))).Json.GetProperty("values")[0].GetString());
         foreach (var known in new[] { "\"TAG\"", "W/\"TAG\"", "\"other\", \"TAG\"", "*" })
             Assert.Equal(304, (await node.GetAsync(path, ("If-None-Match", known.Replace("TAG", got.Context, StringComparison.Ordinal)))).Status);
         Assert.Equal(204, (await node.PutAsync(path, "pear", ("X-Dynamo-Context", got.Context), ("Prefer", "return=minimal"))).Status);

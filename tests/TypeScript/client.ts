@@ -11,7 +11,8 @@ function equal<T>(actual: T, expected: NoInfer<T>) {
 }
 
 const baseUrl = process.argv[2];
-const api = createClient<paths>({ baseUrl, headers: { Authorization: "Bearer secret", Accept: "application/json" } });
+const Accept = "application/vnd.dynamo.key+json, application/json;q=0.9";
+const api = createClient<paths>({ baseUrl, headers: { Authorization: "Bearer secret", Accept } });
 const path = { bucket: "shop", key: "cart/1" };
 const query = { overwrite: true, ttl: "1h" };
 

@@ -140,7 +140,12 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
         var port = serving[Interlocked.Increment(ref _turn) % serving.Count];
         return new(method, $"http://127.0.0.1:{port}/buckets/{o.Key.Bucket}/{path}?r={o.Quorum.R}{query}")
         {
-            Headers = { Accept = { new("application/json") }, Authorization = Token is null ? null : new("Bearer", Token) },
+            Headers =
+            {
+                // Nodes of 0.14.0 know the wrapper as application/json.
+                Accept = { new("application/vnd.dynamo.key+json"), new("application/json", 0.9) },
+                Authorization = Token is null ? null : new("Bearer", Token),
+            },
         };
     }
 
