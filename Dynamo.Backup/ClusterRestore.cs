@@ -141,7 +141,8 @@ public sealed class ClusterRestore(
         await setup.ValidateAsync(cluster);
         var linearizable = new LinearizableSetup(admin.Nodes, contact, plan.Linearizable, timeout, cancellation);
         await linearizable.ValidateAsync(cluster, backup, survey, options);
-        if (options.IsDryRun) await audit.RequireUnprotectedAsync(cluster, destinations);
+        if (options.IsDryRun)
+            await new ProtectionCheck(admin.Nodes, timeout, cancellation).RequireUnprotectedAsync(cluster, destinations);
         var warnings = new List<string>();
         if (!options.IsDryRun)
         {

@@ -14,29 +14,17 @@ internal sealed class AuditedCommand(
     private bool _isLogged;
 
     /// <summary>Call before the first change, with the buckets that the command changes.</summary>
-    /// <exception cref="DynamoException">A bucket is protected, or the node did not respond.</exception>
+    /// <exception cref="DynamoException">A bucket is protected, or too few nodes responded.</exception>
     public async Task StartAsync(ClusterDirectory cluster, params string[] buckets)
     {
         if (cluster.State.Level < FeatureLevel.V090) return;
         // One protected bucket is enough for a refusal, and the names of all might not fit a message.
         var suspect = buckets.FirstOrDefault(bucket => Protection.WhyNot(cluster.State, bucket) is not null);
         // The contact refuses what it knows as protected, and logs that.
-        if (suspect is null) await RequireUnprotectedAsync(cluster, buckets).ConfigureAwait(false);
+        if (suspect is null)
+            await new ProtectionCheck(nodes, timeout, cancellation).RequireUnprotectedAsync(cluster, buckets).ConfigureAwait(false);
         await NoteAsync("started", suspect is null ? buckets.Take(1) : [suspect]).ConfigureAwait(false);
         _isLogged = true;
-    }
-
-    /// <summary>Also asks the other members, since a contact that is cut off or gone misses changes.</summary>
-    /// <exception cref="DynamoBadRequestException">A bucket is protected.</exception>
-    public async Task RequireUnprotectedAsync(ClusterDirectory cluster, string[] buckets)
-    {
-        var others = cluster.State.Present.Select(member => member.Id).Where(node => node != cluster.Node);
-        var states = await nodes.AskAllAsync(cluster, StateOfAsync, cancellation, others).ConfigureAwait(false);
-        if (Protection.WhyNot(cluster.State, states.Received, buckets) is { } refusal)
-            throw new DynamoBadRequestException(refusal);
-
-        Task<ClusterState> StateOfAsync(MemberInfo member) => nodes.StateOfAsync(
-            cluster.State.Members[member.Id], DirectoryRequest.Whole, readsLinks: false, timeout, cancellation);
     }
 
     /// <summary>Awaits the command, and logs its result if it has started and the node still responds.</summary>

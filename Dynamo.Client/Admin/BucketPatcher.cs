@@ -32,6 +32,9 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
                     var unaware = await UnawareAsync(here, excluded).ConfigureAwait(false);
                     var saved = await spread.SaveAsync(here, SavedChange.OfBucket(here.State, patch.Bucket, patch.Sites is not null))
                         .ConfigureAwait(false);
+                    var savers = here.State.Present.Select(member => member.Id).Except(spread.Unreached).Except(saved.Skipped);
+                    if (Protection.WhyUnconfirmed(here.State, patch, savers) is { } doubt)
+                        throw new DynamoUnavailableException(doubt) { MayHaveTakenEffect = true };
                     return new ChangedBucket(
                         here, patch.Bucket, [.. spread.Unreached, .. saved.Skipped, .. StillWriting(here.State), .. unaware]);
                 }
@@ -102,6 +105,9 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
     {
         var (whole, isAtomic) = (OrderFor(here, patch), here.State.Level >= FeatureLevel.V080);
         if (!isAtomic) await ValidateAsync(here, patch).ConfigureAwait(false);
+        // The contact refuses what it knows as protected, and logs that.
+        if (Protection.WhyNot(here.State, patch, here.Defaults) is null)
+            await new ProtectionCheck(nodes, timeout, cancellation).RequireAllowedAsync(here, patch).ConfigureAwait(false);
         foreach (var order in isAtomic ? [whole] : PatchBucket.LegacyOrders(whole.Patch))
             if (whole.WasTried(await AskAsync(here, order).ConfigureAwait(false))) steps.Done($"{PatchBucket.Of(order)?.Patch}");
     }

@@ -68,7 +68,9 @@ public sealed partial class DynamoAdmin
     /// <param name="timeout">How long to wait for each node.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="DynamoBadRequestException">The options are invalid.</exception>
-    /// <exception cref="DynamoUnavailableException">The contact did not answer, or concurrent changes kept winning.</exception>
+    /// <exception cref="DynamoUnavailableException">
+    /// The contact did not answer, concurrent changes kept winning, or a shorter TTL reached fewer than half of the members.
+    /// </exception>
     public Task<ChangedBucket> ChangeBucketAsync(
         NodeAddress contact, string bucket, Func<BucketOptions, BucketOptions> change, TimeSpan timeout,
         CancellationToken cancellation = default) => PatchBucketAsync(contact, new(bucket), timeout, change, cancellation);
@@ -76,7 +78,9 @@ public sealed partial class DynamoAdmin
     /// <summary>Sets whether a bucket refuses a drop, a restore into it, and a shorter TTL.</summary>
     /// <returns>The members that did not confirm the change. They learn it by gossip.</returns>
     /// <exception cref="DynamoBadRequestException">The name is invalid, or the feature level is below 0.9.0.</exception>
-    /// <exception cref="DynamoUnavailableException">The contact did not answer in time.</exception>
+    /// <exception cref="DynamoUnavailableException">
+    /// The contact did not answer in time, or no majority of the members has saved the protection.
+    /// </exception>
     public async Task<IReadOnlyList<NodeId>> SetProtectedAsync(
         NodeAddress contact, string bucket, bool isProtected, TimeSpan timeout, CancellationToken cancellation = default)
     {
@@ -126,7 +130,9 @@ public sealed partial class DynamoAdmin
     /// <param name="timeout">How long to wait for each request. The whole drop has no limit.</param>
     /// <param name="cancellation">Stops the drop. The keys that it has deleted stay deleted.</param>
     /// <exception cref="DynamoBadRequestException">The name is invalid, or the bucket is protected.</exception>
-    /// <exception cref="DynamoException">The contact did not respond, or some keys could not be deleted.</exception>
+    /// <exception cref="DynamoException">
+    /// The contact or most members did not respond, or some keys could not be deleted.
+    /// </exception>
     public async Task<DroppedBucket> DropBucketAsync(
         NodeAddress contact, string bucket, TimeSpan timeout, CancellationToken cancellation = default)
     {

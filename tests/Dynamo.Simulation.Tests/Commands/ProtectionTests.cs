@@ -1,68 +1,187 @@
+using Dynamo.Backup;
+using Dynamo.Backup.Restore;
+using Dynamo.Backup.Tests;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Commands;
 
-/// <summary>A drop obeys a bucket's protection, also if its contact has not heard of the last change.</summary>
+/// <summary>Commands obey a bucket's protection, also if their contact has not heard of the last change.</summary>
 public sealed class ProtectionTests
 {
+    private const string Bucket = Workload.Scratch;
+    private const long HourMs = 3_600_000;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
+    public enum Guarded { Drop, Restore, ShorterTtl }
+
+    public static TheoryData<Guarded> Commands => [.. Enum.GetValues<Guarded>()];
+
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_drop_through_a_node_that_is_cut_off_is_refused(bool isRemoved) => Run((run, admin) =>
+    [MemberData(nameof(Commands))]
+    public void A_distant_operator_whose_contact_is_cut_off_is_refused(Guarded command) => Run(stage =>
     {
-        var stale = Isolate(run);
-        if (isRemoved) run.Commit(run.Nodes[0], ChangeKind.ForceRemove, stale);
-        run.Pass(20);
-        run.Await(admin.SetProtectedAsync(run.Nodes[0].Address, Workload.Scratch, true, Timeout));
-        Assert.False(run.Await(admin.IsProtectedAsync(stale.Address, Workload.Scratch, Timeout)));
+        stage.Isolate(stage.Last);
+        stage.Protect(stage.First, true);
+        var oneWay = TimeSpan.FromMilliseconds(250);
+        stage.Run.Cluster.World.Network.Faults = new(oneWay, oneWay);
 
-        var refusal = Assert.Throws<DynamoBadRequestException>(() => Drop(run, admin, stale));
+        var refusal = Assert.Throws<DynamoBadRequestException>(() => stage.Send(command, stage.Last));
 
-        Assert.StartsWith($"bucket {Workload.Scratch} is protected", refusal.Message);
-        Assert.Equal(1, DropUnprotected(run, admin).Deleted);
+        Assert.StartsWith($"bucket {Bucket} is protected", refusal.Message);
+        stage.Run.Cluster.World.Network.Faults = LinkFaults.None;
+        stage.AssertUnharmed();
+    });
+
+    [Theory]
+    [MemberData(nameof(Commands))]
+    public void A_command_through_a_removed_node_is_refused(Guarded command) => Run(stage =>
+    {
+        stage.Isolate(stage.Last);
+        stage.Run.Commit(stage.First, ChangeKind.ForceRemove, stage.Last);
+        stage.Run.Pass(20);
+        stage.Protect(stage.First, true);
+
+        var refusal = Assert.Throws<DynamoBadRequestException>(() => stage.Send(command, stage.Last));
+
+        Assert.StartsWith($"bucket {Bucket} is protected", refusal.Message);
+        stage.AssertUnharmed();
+    });
+
+    [Theory]
+    [MemberData(nameof(Commands))]
+    public void A_command_that_reaches_fewer_than_half_of_the_members_is_refused(Guarded command) => Run(stage =>
+    {
+        stage.Isolate(stage.Last);
+        stage.Protect(stage.First, true);
+        stage.Run.Kill(stage.Run.Nodes[..^1]);
+
+        var refusal = Assert.Throws<DynamoUnavailableException>(() => stage.Send(command, stage.Last));
+
+        Assert.Contains("needs half of the members, and has not reached n1, n2", refusal.Message);
+        Assert.False(refusal.MayHaveTakenEffect);
+        stage.Run.Start(stage.Run.Nodes[..^1]);
+        stage.AssertUnharmed();
+    });
+
+    [Theory]
+    [MemberData(nameof(Commands))]
+    public void A_member_that_has_missed_the_end_of_the_protection_prevents_nothing(Guarded command) => Run(stage =>
+    {
+        stage.Protect(stage.First, true);
+        stage.Isolate(stage.Last);
+        stage.Protect(stage.First, false);
+
+        stage.Send(command, stage.First);
+
+        Assert.True(stage.Run.Await(stage.Admin.IsProtectedAsync(stage.Last.Address, Bucket, Timeout)));
     });
 
     [Fact]
-    public void A_member_that_has_missed_the_end_of_the_protection_prevents_no_drop() => Run((run, admin) =>
+    public void A_TTL_is_compared_with_the_newest_one_and_not_with_that_of_the_contact() => Run(stage =>
     {
-        Assert.Empty(run.Await(admin.SetProtectedAsync(run.Nodes[0].Address, Workload.Scratch, true, Timeout)));
-        var stale = Isolate(run);
+        stage.SetTtl(stage.First, HourMs);
+        stage.Isolate(stage.Last);
+        stage.SetTtl(stage.First, 3 * HourMs);
+        stage.Protect(stage.First, true);
 
-        Assert.Equal(1, DropUnprotected(run, admin).Deleted);
-
-        Assert.True(run.Await(admin.IsProtectedAsync(stale.Address, Workload.Scratch, Timeout)));
+        Assert.Throws<DynamoBadRequestException>(() => stage.SetTtl(stage.Last, 2 * HourMs));
     });
 
-    private static SimNode Isolate(ScriptedRun run)
+    [Fact]
+    public void Half_of_the_members_can_shorten_a_TTL_but_cannot_protect_a_bucket() => Run(stage =>
     {
-        var node = run.Nodes[^1];
-        foreach (var other in run.Nodes[..^1]) run.Cluster.World.Network.Cut(node.Id.Name, other.Id.Name);
-        run.Pass(8);
-        return node;
-    }
+        stage.Run.Kill(stage.Run.Nodes[2..]);
 
-    private static DroppedBucket DropUnprotected(ScriptedRun run, DynamoAdmin admin)
+        Assert.Equal(HourMs, stage.SetTtl(stage.First, HourMs).TtlMs);
+        var failure = Assert.Throws<DynamoUnavailableException>(() => stage.Protect(stage.First, true));
+
+        Assert.Contains("a majority of the members", failure.Message);
+        Assert.True(failure.MayHaveTakenEffect);
+    });
+
+    [Fact]
+    public void One_member_can_keep_or_lengthen_a_TTL_and_end_a_protection() => Run(stage =>
     {
-        run.Await(admin.SetProtectedAsync(run.Nodes[0].Address, Workload.Scratch, false, Timeout));
-        return Drop(run, admin, run.Nodes[0]);
-    }
+        stage.SetTtl(stage.First, HourMs);
+        stage.Protect(stage.First, true);
+        stage.Run.Kill(stage.Run.Nodes[1..]);
 
-    private static DroppedBucket Drop(ScriptedRun run, DynamoAdmin admin, SimNode contact)
-    {
-        var client = run.Cluster.Client($"dropper-{contact.Id}", resendsPuts: false);
-        return run.Await(admin.DropBucketAsync(contact.Address, client, Workload.Scratch, Timeout));
-    }
+        Assert.Equal(HourMs, stage.SetTtl(stage.First, HourMs).TtlMs);
+        Assert.Equal(2 * HourMs, stage.SetTtl(stage.First, 2 * HourMs).TtlMs);
+        Assert.Equal(0, stage.SetTtl(stage.First, 0).TtlMs);
+        stage.Protect(stage.First, false);
 
-    private static void Run(Action<ScriptedRun, DynamoAdmin> test) => OwnThread.Run(() =>
+        Assert.False(stage.Run.Await(stage.Admin.IsProtectedAsync(stage.First.Address, Bucket, Timeout)));
+    });
+
+    private static void Run(Action<Stage> test) => OwnThread.Run(() =>
     {
         using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 4));
-        run.Put(new Key(Workload.Scratch, "k"));
-        test(run, run.Cluster.Admin("guard"));
+        using var backups = new MemoryTarget();
+        test(new Stage(run, backups));
     });
+
+    /// <summary>Four nodes, and a bucket with one live key and a backup that also has a deleted key.</summary>
+    private sealed class Stage
+    {
+        private static readonly DynamoKey Kept = new("kept", Bucket);
+        private static readonly DynamoKey Deleted = new("deleted", Bucket);
+        private readonly MemoryTarget _backups;
+        private readonly DynamoClient _client;
+        private readonly string _backup;
+
+        public Stage(ScriptedRun run, MemoryTarget backups)
+        {
+            Run = run;
+            Admin = run.Cluster.Admin("guard");
+            _backups = backups;
+            _client = run.Cluster.Client("application", resendsPuts: false);
+            run.Await(_client.OverwriteAsync(Kept, new byte[1]));
+            var written = run.Await(_client.OverwriteAsync(Deleted, new byte[1]));
+            var backup = new ClusterBackup(Admin, First.Address, backups, Timeout, isPartial: false, null, default);
+            _backup = run.Await(backup.RunAsync()).Name;
+            run.Await(_client.DeleteAsync(Deleted, written.Context));
+        }
+
+        public ScriptedRun Run { get; }
+
+        public DynamoAdmin Admin { get; }
+
+        public SimNode First => Run.Nodes[0];
+
+        public SimNode Last => Run.Nodes[^1];
+
+        /// <summary>Also waits until the nodes have noticed.</summary>
+        public void Isolate(SimNode node)
+        {
+            Run.Cluster.Isolate(node);
+            Run.Pass(8);
+        }
+
+        public void Protect(SimNode contact, bool isProtected) =>
+            Run.Await(Admin.SetProtectedAsync(contact.Address, Bucket, isProtected, Timeout));
+
+        public BucketOptions SetTtl(SimNode contact, long ttlMs) => Run.Await(
+            Admin.ChangeBucketAsync(contact.Address, Bucket, options => options with { TtlMs = ttlMs }, Timeout)).Options;
+
+        public void Send(Guarded command, SimNode contact) => Run.Cluster.Finish(command switch
+        {
+            Guarded.Drop => Admin.DropBucketAsync(contact.Address, _client, Bucket, Timeout),
+            Guarded.Restore => new ClusterRestore(Admin, contact.Address, _backups, Timeout, merges: false, null, default)
+                .RunAsync(_backup, new RestoreOptions { Bucket = Bucket }),
+            _ => Admin.ChangeBucketAsync(contact.Address, Bucket, options => options with { TtlMs = HourMs }, Timeout),
+        });
+
+        public void AssertUnharmed()
+        {
+            Assert.True(Run.Await(_client.GetAsync(Kept)).IsFound);
+            Assert.False(Run.Await(_client.GetAsync(Deleted)).IsFound);
+            Assert.All(Run.Nodes, node => Assert.Equal(0, node.State.OptionsOf(Bucket, BucketOptions.Default).TtlMs));
+        }
+    }
 }

@@ -27,7 +27,7 @@ public sealed class RegressionTests
     public void A_node_does_not_leave_on_the_word_of_a_plan_that_loses() => Run(nodes: 5, spares: 1, s =>
     {
         SimNode[] leaving = [s.Nodes[0], s.Nodes[1]];
-        Isolate(s, leaving[0]);
+        s.Cluster.Isolate(leaving[0]);
         foreach (var node in leaving)
         {
             s.Cluster.Finish(s.Admin.StageAsync(node.Address, node.Id, ChangeKind.Leave, null, Timeout));
@@ -53,7 +53,7 @@ public sealed class RegressionTests
         var (lost, other) = (s.Nodes[0], s.Nodes[1]);
         var client = s.Cluster.Client(
             "app", resendsPuts: false, change: options => options with { Contacts = [lost.Address] });
-        Isolate(s, lost);
+        s.Cluster.Isolate(lost);
         s.Cluster.Finish(s.Admin.StageAsync(lost.Address, other.Id, ChangeKind.Leave, null, Timeout));
         var plan = s.Cluster.Run(s.Admin.PlanAsync(lost.Address, Timeout), Limit);
         s.Cluster.Finish(s.Admin.SubmitAsync(lost.Address, plan, Timeout));
@@ -78,7 +78,7 @@ public sealed class RegressionTests
     public void A_change_of_options_names_a_removed_node_whose_writes_still_count() => Run(nodes: 5, spares: 0, s =>
     {
         var (contact, removed) = (s.Nodes[0], s.Nodes[4]);
-        Isolate(s, removed);
+        s.Cluster.Isolate(removed);
         s.Cluster.World.StallsRepair = true;
         s.Cluster.Finish(s.Admin.StageAsync(contact.Address, removed.Id, ChangeKind.ForceRemove, null, Timeout));
         var plan = s.Cluster.Run(s.Admin.PlanAsync(contact.Address, Timeout), Limit);
@@ -208,7 +208,7 @@ public sealed class RegressionTests
         var frames = node.Process.FramesSent;
         s.Await(() => node.Process.FramesSent > frames);
         // The machine sends the handshake again after 200 ms, in vain, and after 600 ms.
-        Isolate(s, node);
+        s.Cluster.Isolate(node);
         s.Wait(0.25);
         Restart();
         world.Network.Heal();
@@ -231,7 +231,7 @@ public sealed class RegressionTests
     public void A_node_that_was_paused_and_then_believed_all_others_down_reconnects() => Run(nodes: 3, spares: 0, s =>
     {
         var node = s.Nodes[0];
-        Isolate(s, node);
+        s.Cluster.Isolate(node);
         node.Process.Pause();
         s.Wait(6);
         node.Process.Resume();
@@ -262,7 +262,7 @@ public sealed class RegressionTests
     public void A_new_consumer_learns_that_a_cut_off_node_has_turned_the_feed_off() => FeedStage.Run(s =>
     {
         var cutOff = s.Nodes[2];
-        Isolate(s, cutOff);
+        s.Cluster.Isolate(cutOff);
         s.Wait(20);
         s.Cluster.Finish(s.Admin.SetFeedAsync(cutOff.Address, FeedStage.Bucket, null, Timeout));
         s.Wait(5);
@@ -277,11 +277,6 @@ public sealed class RegressionTests
     private static void Run(int nodes, int spares, Action<FeedStage> test) => FeedStage.Run(test, nodes, spares, retention: 0);
 
     private static void AssertReached(bool isReached) => Assert.True(isReached, "the script no longer reaches its case");
-
-    private static void Isolate(FeedStage s, SimNode node)
-    {
-        foreach (var other in s.Nodes.Except([node])) s.Cluster.World.Network.Cut(node.Id.Name, other.Id.Name);
-    }
 
     private static NodeId[] Unreachable(FeedStage s, SimNode node) =>
         [.. s.Cluster.Run(s.Admin.StatusAsync(node.Address, Timeout), Limit).Unreachable];

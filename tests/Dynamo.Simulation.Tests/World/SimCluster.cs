@@ -250,6 +250,12 @@ public sealed class SimCluster : IDisposable
             World.RunFor(TimeSpan.FromSeconds(1));
     }
 
+    /// <summary>Cuts a node off from the other members. Clients and administrators still reach it.</summary>
+    public void Isolate(SimNode node)
+    {
+        foreach (var other in Members.Except([node])) World.Network.Cut(node.Id.Name, other.Id.Name);
+    }
+
     /// <summary>An administrator on a machine of its own.</summary>
     public DynamoAdmin Admin(string name) =>
         DynamoAdmin.In(AddProcess(name).Start(ConfigurationFactory.ParseString(Links + "akka.log-dead-letters = off")
