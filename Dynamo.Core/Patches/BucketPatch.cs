@@ -65,6 +65,7 @@ internal sealed record BucketPatch(string Bucket)
         if (Values.Keys.Except(BucketOption.All.Select(option => option.Name)).FirstOrDefault() is { } unknown)
             refused ??= $"node {at.Self.Id} knows no bucket option '{unknown}'";
         refused ??= Protection.WhyNot(state, this, at.Defaults);
+        refused ??= WhyNotHere(state, at);
         refused ??= LinearizableSwitch.WhyPinned(state, this, at);
         if (refused is null && SetsFields)
             (state, refused) = BucketChange.Set(state, at.Self, Bucket, Over(state.OptionsOf(Bucket, at.Defaults)), at.Site);
@@ -84,6 +85,19 @@ internal sealed record BucketPatch(string Bucket)
                 ? $"{name}={IndexDeclaration.Decode(text)?.ToString() ?? (text == "" ? "off" : "on")}" : null)
             .Append(Sites is { } sites ? $"datacenters={string.Join(',', sites.DefaultIfEmpty("all"))}" : null);
         return $"bucket {Bucket} ({string.Join(' ', parts.OfType<string>())})";
+    }
+
+    // A site that does not hold the bucket knows neither its protection nor whether it is linearizable.
+    private string? WhyNotHere(ClusterState state, PatchContext at)
+    {
+        if (state.Links.Holds(at.Site, Bucket)) return null;
+        var before = state.OptionsOf(Bucket, at.Defaults);
+        var after = Over(before);
+        if (after.TtlMs == before.TtlMs && after.Conflicts == before.Conflicts) return null;
+        string[] holders = [.. state.Links.PeersOf(at.Site).Where(peer => state.Links.Holds(peer, Bucket))];
+        if (holders.Length == 0) return null;
+        return $"bucket {Bucket} stays in {string.Join(", ", holders)}, and linked data centres share --ttl and --conflicts: "
+            + "set them there";
     }
 
     private (ClusterState State, string? Refused) SetSites(ClusterState state, string self, ImmutableArray<string> sites)

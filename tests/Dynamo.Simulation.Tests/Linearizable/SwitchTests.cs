@@ -290,24 +290,30 @@ public sealed class SwitchTests
     });
 
     [Fact]
-    public void A_TTL_that_is_set_in_a_linked_site_names_the_sites_that_get_it() => TwoSites.Run(sites =>
+    public void Only_a_site_that_holds_a_bucket_sets_its_shared_options() => TwoSites.Run(sites =>
     {
         var ttl = new BucketPatch(Bucket).With(BucketOption.Fields.Single(option => option.Name == "ttl"), 5000);
+        var conflicts = new BucketPatch(Bucket).With(
+            BucketOption.Fields.Single(option => option.Name == "conflicts"), (long)ConflictMode.LastWriteWins);
+        var readQuorum = new BucketPatch(Bucket).With(BucketOption.Fields[1], 1);
         Assert.Null(sites.West.Info.SharedOptionsNotice(ttl));
         sites.Link();
         Assert.EndsWith("the bucket names in east, west", sites.West.Info.SharedOptionsNotice(ttl));
         sites.Finish(sites.East.Admin.PatchBucketAsync(sites.East.Contact, On, TwoSites.Limit));
         sites.Wait(5);
 
-        sites.Finish(sites.West.Admin.PatchBucketAsync(sites.West.Contact, ttl, TwoSites.Limit));
+        Assert.All([ttl, conflicts], patch => Assert.Equal(
+            "bucket names stays in east, and linked data centres share --ttl and --conflicts: set them there",
+            Assert.Throws<DynamoBadRequestException>(() => PatchInWest(patch)).Message));
+        PatchInWest(readQuorum);
         sites.Wait(5);
 
-        Assert.Equal(5000, sites.East.Cluster.State.Buckets[Bucket].Options.TtlMs);
-        Assert.Equal(
-            "linked data centres share --ttl, so this change applies to the bucket names in east",
-            sites.West.Info.SharedOptionsNotice(ttl));
+        Assert.Equal(0, sites.East.Cluster.State.Buckets[Bucket].Options.TtlMs);
         Assert.Null(sites.East.Info.SharedOptionsNotice(ttl));
-        Assert.Null(sites.West.Info.SharedOptionsNotice(new BucketPatch(Bucket).With(BucketOption.Fields[1], 1)));
+        Assert.Null(sites.West.Info.SharedOptionsNotice(readQuorum));
+
+        void PatchInWest(BucketPatch patch) =>
+            sites.Finish(sites.West.Admin.PatchBucketAsync(sites.West.Contact, patch, TwoSites.Limit));
     });
 
     [Fact]
