@@ -21,11 +21,20 @@ public sealed partial class DynamoAdmin
         RunSetAsideAsync(node, bucket, new SetAsideOrder(Restores: true, bucket ?? "", null), timeout, cancellation);
 
     /// <summary>Deletes the records that a node set aside as an old copy.</summary>
-    /// <exception cref="DynamoBadRequestException">The records may be the only copy of acknowledged writes.</exception>
+    /// <exception cref="DynamoBadRequestException">
+    /// The records may be the only copy of acknowledged writes, for example because some are on no replica.
+    /// </exception>
     /// <inheritdoc cref="RestoreOldRecordsAsync"/>
-    public Task<long> DiscardOldRecordsAsync(
-        MemberInfo node, string? bucket, TimeSpan timeout, CancellationToken cancellation = default) =>
-        RunSetAsideAsync(node, bucket, new SetAsideOrder(Restores: false, bucket ?? "", null), timeout, cancellation);
+    public async Task<long> DiscardOldRecordsAsync(
+        MemberInfo node, string? bucket, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        // The node refuses only after a loss that the cluster has noticed.
+        var counts = await CountOldRecordsAsync(node, bucket, timeout, cancellation).ConfigureAwait(false);
+        var uncovered = counts.Sum(count => count.Uncovered);
+        if (uncovered > 0) throw new DynamoBadRequestException(OnlyCopies.Refusal(node.Id, uncovered));
+        var order = new SetAsideOrder(Restores: false, bucket ?? "", null);
+        return await RunSetAsideAsync(node, bucket, order, timeout, cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Deletes the records that a node set aside, even if they may be the only copy of acknowledged writes.
@@ -63,7 +72,7 @@ public sealed partial class DynamoAdmin
         bucket is not null && StorageKey.WhyNotBucket(bucket) is { } why ? throw new DynamoBadRequestException(why)
             : (await DirectoryAsync(node.Address, timeout, stop).ConfigureAwait(false)).State.Level;
 
-    private async Task<long> RunSetAsideAsync(
+    internal async Task<long> RunSetAsideAsync(
         MemberInfo node, string? bucket, SetAsideOrder order, TimeSpan timeout, CancellationToken stop)
     {
         var level = await CheckAndGetLevelAsync(node, bucket, timeout, stop).ConfigureAwait(false);

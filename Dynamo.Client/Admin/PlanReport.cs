@@ -26,6 +26,7 @@ internal enum CommitGuard
 {
     PlanChanged,
     RemovesLiveNode,
+    MayLoseWrites,
     Shortfall,
 }
 
@@ -34,6 +35,7 @@ public sealed class PlanReport
 {
     // An unhindered node takes one chunk of 256 KiB every 20 ms (dynamo.transfers), and compares each partition with its owners.
     private const double BytesPerSecond = 12.5 * (1 << 20);
+    private const int MaxNamedBuckets = 10;
     private static readonly TimeSpan PerPartition = TimeSpan.FromMilliseconds(50);
     private readonly ClusterState _planned;
 
@@ -136,15 +138,31 @@ public sealed class PlanReport
 
     internal RingPlan Plan { get; }
 
+    /// <summary>Describes <see cref="MayLoseWrites"/>; null: no bucket may lose writes.</summary>
+    internal string? LossWarning
+    {
+        get
+        {
+            if (MayLoseWrites is []) return null;
+            string[] named = [.. MayLoseWrites.Where(bucket => bucket != PossibleLoss.OtherBuckets)];
+            List<string> buckets = [];
+            var more = named.Length > MaxNamedBuckets ? ", …" : "";
+            if (named.Length > 0) buckets.Add($"the buckets {string.Join(", ", named.Take(MaxNamedBuckets))}{more}");
+            if (named.Length < MayLoseWrites.Count) buckets.Add("all buckets with the default options");
+            return $"acknowledged writes may be lost in {string.Join(", and in ", buckets)}: "
+                + "keep the disks of the removed nodes for 'dynamo admin salvage'";
+        }
+    }
+
     /// <summary>Applies the guards of `dynamo admin commit`, which <see cref="DynamoAdmin.CommitAsync"/> does not apply.</summary>
     /// <param name="reviewedId">The <see cref="Id"/> that an operator has reviewed. The removal of a live node needs it.</param>
     /// <param name="acceptsShortfall">The operator accepts the <see cref="Shortfall"/>.</param>
     /// <returns>Null: the plan may be committed.</returns>
     public string? WhyNotCommit(string? reviewedId = null, bool acceptsShortfall = false) =>
-        ObjectionTo(reviewedId, acceptsShortfall)?.Reason;
+        ObjectionTo(reviewedId, acceptsShortfall, acceptsLoss: false)?.Reason;
 
     /// <inheritdoc cref="WhyNotCommit" path="/param"/>
-    internal (CommitGuard Guard, string Reason)? ObjectionTo(string? reviewedId, bool acceptsShortfall)
+    internal (CommitGuard Guard, string Reason)? ObjectionTo(string? reviewedId, bool acceptsShortfall, bool acceptsLoss)
     {
         if (reviewedId is not null && !reviewedId.Equals(Id, StringComparison.OrdinalIgnoreCase))
             return (CommitGuard.PlanChanged, $"the plan is now {Id}, not {reviewedId}");
@@ -153,7 +171,11 @@ public sealed class PlanReport
             var verb = alive.Count == 1 ? "is" : "are";
             return (CommitGuard.RemovesLiveNode, $"the plan removes {string.Join(", ", alive)}, which {verb} alive");
         }
-        return Shortfall is { } harm && !acceptsShortfall ? (CommitGuard.Shortfall, harm) : null;
+        var shortfall = acceptsShortfall ? null : Shortfall;
+        // One --yes accepts both, so the objection names both.
+        if (LossWarning is { } loss && !acceptsLoss)
+            return (CommitGuard.MayLoseWrites, shortfall is null ? loss : $"{shortfall}, and {loss}");
+        return shortfall is null ? null : (CommitGuard.Shortfall, shortfall);
     }
 
     internal PlanFate FateIn(ClusterState now) => PlanFates.Of(Plan, _planned, now);

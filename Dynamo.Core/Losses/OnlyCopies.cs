@@ -37,6 +37,11 @@ internal static class OnlyCopies
     public static string Refusal(NodeId node) =>
         $"the set-aside records of node {node} may be the only copy of acknowledged writes: {Remedy(node)}";
 
+    /// <param name="uncovered">The number of records that no reachable replica has.</param>
+    public static string Refusal(NodeId node, long uncovered) =>
+        $"no replica has {uncovered} of the set-aside records of node {node}, which are lost writes or keys that were "
+        + $"deleted since: {Remedy(node)}";
+
     public static string Remedy(NodeId node) =>
         $"'dynamo admin old-records {node} --restore' serves them again, and '--discard --yes' gives them up";
 }

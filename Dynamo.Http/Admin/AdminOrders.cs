@@ -41,7 +41,7 @@ internal sealed class AdminOrders(NodeAccess node)
         Of("plan", "Previews the staged changes", typeof(PlanDocument), PlanAsync),
         Of("commit", "Commits the staged changes", typeof(CommitDocument), CommitAsync) with
         {
-            Description = """A plan that leaves too few nodes for a quorum needs {"yes":true}.""",
+            Description = """A plan that may lose writes, or leaves too few nodes for a quorum, needs {"yes":true}.""",
             Body = new(typeof(CommitOrder), PlanId, "Commit only if the plan still has this id.", IsRequired: false),
         },
         Of("clear", "Discards the staged changes", typeof(StagedDocument), ClearAsync),
@@ -119,13 +119,15 @@ internal sealed class AdminOrders(NodeAccess node)
         var asked = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.CommitOrder, PlanId, new CommitOrder());
         var contact = (await node.Admin.ClusterAsync(node.Self, timeout, http.RequestAborted)).CommitContact(node.Self);
         var plan = await DoAsync(node.Admin.PlanAsync(contact, timeout, http.RequestAborted));
-        switch (plan.ObjectionTo(asked.Plan, asked.Yes))
+        switch (plan.ObjectionTo(asked.Plan, acceptsShortfall: asked.Yes, acceptsLoss: asked.Yes))
         {
             case (CommitGuard.PlanChanged, var reason):
                 throw new ProblemException(409, $"plan: {reason}: review it with POST /admin/plan", "plan");
             case (CommitGuard.RemovesLiveNode, var reason):
                 throw new ProblemException(
                     409, $"plan: is missing, and {reason}: pass its id {plan.Id}, or cancel with POST /admin/clear", "plan");
+            case (CommitGuard.MayLoseWrites, var loss):
+                throw new ProblemException(409, $$"""{{loss}}. Cancel with POST /admin/clear, or send {"yes":true}""", "yes");
             case var (_, harm):
                 throw new ProblemException(409, $$"""{{harm}}. Lower the quorums first, or send {"yes":true}""", "yes");
         }

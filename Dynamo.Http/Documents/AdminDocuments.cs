@@ -43,7 +43,7 @@ internal sealed record ReplaceOrder(string? Node = null, string? Address = null)
 internal sealed record ForceRemoveOrder(string? Node = null, bool Yes = false);
 
 /// <param name="Plan">The id that the plan showed; absent: whatever the plan is now.</param>
-/// <param name="Yes">Commit even if the remaining nodes cannot meet a quorum.</param>
+/// <param name="Yes">Commit even if writes may be lost, or the remaining nodes cannot meet a quorum.</param>
 internal sealed record CommitOrder(string? Plan = null, bool Yes = false);
 
 /// <param name="Node">Absent: the node that answers.</param>

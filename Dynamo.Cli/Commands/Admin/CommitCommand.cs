@@ -21,25 +21,26 @@ internal static class CommitCommand
         var id = new Argument<string?>("plan") { Description = "Commit only if the plan still has this id, from 'dynamo admin plan'.", Arity = ArgumentArity.ZeroOrOne };
         var wait = CommandLine.Flag("--wait", "Wait until all partitions have moved.");
         var whenPossible = CommandLine.Flag("--when-possible", "If members are down, start the plan once each has been back.");
-        var confirm = new Confirmation();
+        var confirm = new Confirmation("Proceed even if this makes data unavailable, or may lose acknowledged writes.");
         return AdminCall.Make(new Command("commit", Description) { id, wait, whenPossible, confirm.Yes }, async call =>
         {
             var (found, cluster) = await call.FindAsync();
             var contact = cluster.CommitContact(found);
             var plan = await call.Admin.PlanAsync(contact, call.Timeout, call.Cancellation);
-            switch (plan.ObjectionTo(call.Get(id), acceptsShortfall: false))
+            switch (plan.ObjectionTo(call.Get(id), acceptsShortfall: false, acceptsLoss: false))
             {
                 case (CommitGuard.PlanChanged, var reason): throw new UsageException($"{reason}: review it with 'dynamo admin plan'");
                 case (CommitGuard.RemovesLiveNode, var reason):
                     throw new UsageException($"{reason}: 'dynamo admin commit {plan.Id}' confirms and loses data held nowhere else, "
                         + "'dynamo admin clear' cancels");
+                case (CommitGuard.MayLoseWrites, var loss):
+                    confirm.Require(call, loss, "Cancel with 'dynamo admin clear' if the nodes can come back");
+                    break;
                 case var (_, harm): confirm.Require(call, harm, "Lower the quorums first, cancel with 'dynamo admin clear'"); break;
             }
             if (await CommitAsync(call, contact, plan, call.Get(whenPossible)) is not { } awaited)
                 throw new FailedException("another operator's plan won: this one was not applied. See 'dynamo admin status', then stage and plan again");
             call.Steps.Done($"the commit of plan {plan.Id}");
-            if (!call.IsJson && PlanCommand.LossWarning(plan) is { } warning)
-                await Console.Error.WriteLineAsync($"dynamo: {warning}");
             if (awaited.Count > 0 && call.Get(wait) && !call.IsJson)
                 await Console.Error.WriteLineAsync($"dynamo: the plan waits for {NodeNames.Some(awaited)}");
             if (call.Get(wait)) await UntilMovedAsync(call, cluster, plan);

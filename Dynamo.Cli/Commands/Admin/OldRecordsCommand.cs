@@ -12,7 +12,10 @@ internal static class OldRecordsCommand
     {
         var name = new Argument<string>("node") { Description = "The node whose status names records that are set aside." };
         var restore = new Option<bool>("--restore") { Description = "Serve the records again. Deleted keys may come back." };
-        var discard = new Option<bool>("--discard") { Description = "Delete the records for good." };
+        var discard = new Option<bool>("--discard")
+        {
+            Description = "Delete the records for good. Needs --yes if any is on no replica.",
+        };
         var yes = CommandLine.Flag("--yes", "Discard them even if they may be the only copy of acknowledged writes.");
         var bucket = new Option<string?>("--bucket") { Description = "Only this bucket's records. Default: all buckets." };
         var command = new Command("old-records", "Counts, restores or discards the records that an old store has set aside.")

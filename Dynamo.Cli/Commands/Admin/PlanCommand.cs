@@ -4,7 +4,6 @@ using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client.Admin;
 using Dynamo.Client.Documents;
-using Dynamo.Core.Replicas;
 
 namespace Dynamo.Cli.Commands.Admin;
 
@@ -30,20 +29,6 @@ internal static class PlanCommand
         });
     }
 
-    /// <returns>Null: no bucket may lose writes.</returns>
-    public static string? LossWarning(PlanReport plan)
-    {
-        if (plan.MayLoseWrites is []) return null;
-        var named = plan.MayLoseWrites.Where(bucket => bucket != PossibleLoss.OtherBuckets).Select(TerminalText.Line).ToArray();
-        string?[] buckets =
-        [
-            named is [] ? null : $"the buckets {Some(named)}",
-            named.Length < plan.MayLoseWrites.Count ? "all buckets with the default options" : null,
-        ];
-        return $"acknowledged writes may be lost in {string.Join(", and in ", buckets.OfType<string>())}: "
-            + "keep the disks of the removed nodes for 'dynamo admin salvage'";
-    }
-
     private static void PrintTable(ClusterInfo cluster, PlanReport plan)
     {
         if (Changes.All(cluster) is { Length: > 0 } staged) Console.Out.WriteLine($"staged: {staged}");
@@ -64,7 +49,7 @@ internal static class PlanCommand
         if (plan.Shortfall is { } harm) Console.Out.WriteLine($"{TerminalText.Line(harm)}; commit needs --yes");
         if (plan.Lost.Count > 0) Console.Out.WriteLine($"no owner left, so their data is lost: {plan.Lost.Count} partitions: {Some(plan.Lost)}");
         if (plan.Removed.Count > 0) Console.Out.WriteLine($"no handoff, so data that only they hold is lost: {Removed(plan)}");
-        if (LossWarning(plan) is { } warning) Console.Out.WriteLine(warning);
+        if (plan.LossWarning is { } loss) Console.Out.WriteLine($"{TerminalText.Line(loss)}; commit needs --yes");
         if (plan.Plan.NeedsFollowUp)
             Console.Out.WriteLine("an earlier plan is still moving partitions, so the nodes balance the ring in a second plan afterwards");
         if (plan.Silent.Count > 0) Console.Out.WriteLine($"no answer from {string.Join(", ", plan.Silent)}: data that only they hold is not transferred");

@@ -138,7 +138,11 @@ public sealed class OldStoreTests
 
         var member = cluster.Run(stage.Admin.ClusterAsync(owner.Address, Limit), Limit).Members.Single(m => m.Id == owner.Id);
         Assert.Equal(1, cluster.Run(stage.Admin.RestoreOldRecordsAsync(member, sole.Bucket, Limit), Limit));
-        Assert.Equal(2, cluster.Run(stage.Admin.DiscardOldRecordsAsync(member, null, Limit), Limit));
+        // Nothing tells the record of the deleted key from a lost write.
+        var refusal = Assert.Throws<DynamoBadRequestException>(
+            () => cluster.Finish(stage.Admin.DiscardOldRecordsAsync(member, null, Limit)));
+        Assert.StartsWith("no replica has 1 of the set-aside records", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(2, cluster.Run(stage.Admin.ForceDiscardOldRecordsAsync(member, null, Limit), Limit));
         Assert.True(cluster.Run(stage.Client.GetAsync(sole), Limit).IsFound);
         Assert.False(stage.Has("deleted"));
         Assert.DoesNotContain("set aside", stage.Warnings, StringComparison.Ordinal);

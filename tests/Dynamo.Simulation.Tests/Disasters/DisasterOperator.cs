@@ -1,6 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
+using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -124,7 +125,9 @@ internal sealed class DisasterOperator(DisasterSite site)
     {
         try
         {
-            Run(_admin.DiscardOldRecordsAsync(MemberOf(node), null, Timeout));
+            // Skips the administrator's count, which refuses after any delete, so that the node's own guard is judged.
+            var discard = new SetAsideOrder(Restores: false, Bucket: "", After: null);
+            Run(_admin.RunSetAsideAsync(MemberOf(node), bucket: null, discard, Timeout, CancellationToken.None));
             return $"old-records {node.Id} --discard";
         }
         catch (DynamoException e) when (NamesRestore(e))

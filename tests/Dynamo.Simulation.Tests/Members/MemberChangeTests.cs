@@ -61,6 +61,7 @@ public sealed class MemberChangeTests
             var plan = RemovalCourses.Replace(run, admin, run.Nodes[1..(1 + dead)]);
 
             Assert.Equal(isLoss, plan.MayLoseWrites.Contains(Workload.Plain));
+            Assert.Equal(isLoss, plan.WhyNotCommit(plan.Id, acceptsShortfall: true) is not null);
             var status = run.Await(admin.StatusAsync(run.Nodes[0].Address, Timeout));
             Assert.Equal(isLoss, status.Warnings.Contains(PossibleLoss.Warning));
         });
