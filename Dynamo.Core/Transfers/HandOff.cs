@@ -31,6 +31,9 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     private readonly Dictionary<int, TimeSpan> _strangeSince = [];
     private readonly Dictionary<int, string> _waiting = [];
 
+    // Partitions that no look has found free of others' records since the last change of ring or buckets.
+    private readonly HashSet<int> _unchecked = [];
+
     // This node's partitions in which a bucket with a smaller N may have left keys, and from when each is searched: at once after a change of ring or buckets, and
     // again when no late write can come.
     private readonly Dictionary<int, TimeSpan> _unswept = [];
@@ -61,6 +64,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
         _changes++;
         _changedAt = null;
         for (var partition = 0; partition < view.Ring.PartitionCount; partition++) _unswept[partition] = TimeSpan.Zero;
+        _unchecked.UnionWith(_unswept.Keys);
     }
 
     /// <summary>The pause is over.</summary>
@@ -107,6 +111,8 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     {
         foreach (var (partition, why) in _waiting.Where(w => w.Key != _giving?.Partition).OrderBy(w => w.Key))
             yield return PartitionProgress.Waits(partition, why == Delayed && !IsDelayed(partition, now) ? "its turn" : why);
+        foreach (var partition in _unchecked.Except(_waiting.Keys).Where(p => p != _giving?.Partition && IsStray(p)))
+            yield return PartitionProgress.Waits(partition, "its turn");
         if (_giving is not null) yield return _giving.Progress(View.Ring, now);
         foreach (var (name, move) in MovingBuckets.Take(1))
         {
@@ -133,6 +139,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
         _strangeSince.Clear();
         _waiting.Clear();
         _unswept.Clear();
+        _unchecked.Clear();
         _giving?.IsOutdated = true;
         _giving = null;
     }
@@ -150,6 +157,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
             {
                 _strangeSince.Remove(partition);
                 _waiting.Remove(partition);
+                _unchecked.Remove(partition);
                 continue;
             }
             if (WhyNotYet(partition, now) is not { } why) return new Giving(partition, _changes, now);

@@ -47,7 +47,8 @@ public sealed class StoreCommandsTests : IDisposable
         Assert.Equal(2, (await _dynamo.RunAsync("admin", "drop-bucket", "logs")).Status);
 
         Cli.Signal(_dynamo.Processes()[2], "KILL");
-        await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("admin", "drop-bucket", "logs", "--yes")).Status == 0, Limit);
+        await Waiting.UntilAsync(
+            async () => (await _dynamo.RunAsync("admin", "drop-bucket", "logs", "--yes")).Errors.Contains("not reached: n3"), Limit);
         await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("up", "--detach")).Status == 0, Limit);
         await Waiting.UntilAsync(async () => !(await AdminAsync("buckets")).Contains("logs"), Limit);
 

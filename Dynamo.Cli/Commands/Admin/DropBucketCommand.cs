@@ -16,8 +16,9 @@ internal static class DropBucketCommand
     {
         var bucket = new Argument<string>("bucket") { Description = "The bucket's name." };
         var yes = CommandLine.Flag("--yes", "Confirm that all keys of the bucket are to be deleted.");
-        var command = new Command(
-            "drop-bucket", "Deletes all keys of a bucket, also in linked data centres. Its options stay.") { bucket, yes };
+        const string description = "Deletes all keys of a bucket, also in linked data centres. Its options stay. "
+            + "Exits 3 if a node is not reached.";
+        var command = new Command("drop-bucket", description) { bucket, yes };
         return AdminCall.Make(command, async call =>
         {
             var name = call.Get(bucket)!;
@@ -30,7 +31,7 @@ internal static class DropBucketCommand
             UnreachedNodes.Warn(unreached, "hints there may bring keys back, so run the command again when all nodes are up");
             if (call.IsJson) PrintJson(deleted, unreached, sites);
             else await Console.Out.WriteLineAsync($"deleted {Plural.Keys(deleted)} of the bucket '{TerminalText.Line(name)}'");
-            return ExitCodes.Done;
+            return unreached.Count == 0 ? ExitCodes.Done : ExitCodes.Failed;
         });
     }
 

@@ -21,21 +21,23 @@ internal static class GrantCommands
         return AdminCall.Make(command, call =>
         {
             var grant = (target(call) with { Right = call.Get(right) }).ToGrant();
-            return RunAsync(call, grant.Credential, contact =>
+            return RunAsync(call, grant.Credential, revokes: false, contact =>
                 call.Admin.GrantAsync(contact, grant, call.Timeout, call.Cancellation));
         });
     }
 
     public static Command Revoke()
     {
-        var command = new Command("revoke", "Revokes a grant. A credential whose last grant is revoked has no access.");
+        const string description = "Revokes a grant. A credential whose last grant is revoked has no access. "
+            + "Exits 3 if a node is not reached.";
+        var command = new Command("revoke", description);
         var target = AddTarget(command);
         var all = CommandLine.Flag("--all", "All grants of the credential.");
         command.Add(all);
         return AdminCall.Make(command, call =>
         {
             var (credential, grant) = (target(call).Credential ?? "", target(call).ToRevocation(call.Get(all)));
-            return RunAsync(call, credential, contact => grant is null
+            return RunAsync(call, credential, revokes: true, contact => grant is null
                 ? call.Admin.RevokeAllAsync(contact, credential, call.Timeout, call.Cancellation)
                 : call.Admin.RevokeAsync(contact, grant, call.Timeout, call.Cancellation));
         });
@@ -45,13 +47,14 @@ internal static class GrantCommands
     {
         var fallback = new Option<string?>("--default")
         {
-            Description = "Set the access of clients that never had a grant: allow or deny.",
+            Description = "Set the access of clients that never had a grant: allow or deny. "
+                + "With deny, exits 3 if a node is not reached.",
         };
         return AdminCall.Make(new Command("grants", "Lists the grants.") { fallback }, call =>
         {
             var word = call.Get(fallback);
             if (word is not (null or "allow" or "deny")) throw new UsageException("--default must be allow or deny");
-            return RunAsync(call, credential: null, contact => word is null
+            return RunAsync(call, credential: null, revokes: word == "deny", contact => word is null
                 ? call.Admin.GrantsAsync(contact, call.Timeout, call.Cancellation)
                 : call.Admin.SetDenyByDefaultAsync(contact, word == "deny", call.Timeout, call.Cancellation));
         });
@@ -81,14 +84,16 @@ internal static class GrantCommands
     }
 
     /// <param name="credential">The table shows only its grants; null: all.</param>
-    private static async Task<int> RunAsync(AdminCall call, string? credential, Func<NodeAddress, Task<GrantReport>> command)
+    /// <param name="revokes">The command takes access away, so it is unfinished while a node lacks the change.</param>
+    private static async Task<int> RunAsync(
+        AdminCall call, string? credential, bool revokes, Func<NodeAddress, Task<GrantReport>> command)
     {
         var report = await command((await call.FindFormedAsync()).Contact);
         foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
         UnreachedNodes.Warn(report.Unreached, "they enforce their former grants until gossip reaches them");
         if (call.IsJson) JsonLine.PrintDocument(GrantsDocument.Of(report));
         else Print(report, credential);
-        return ExitCodes.Done;
+        return revokes && report.Unreached.Count > 0 ? ExitCodes.Failed : ExitCodes.Done;
     }
 
     private static void Print(GrantReport report, string? credential)

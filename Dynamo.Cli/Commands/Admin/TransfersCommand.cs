@@ -14,12 +14,16 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin transfers`.</summary>
 internal static class TransfersCommand
 {
+    private const string Cleared = "the plan was cleared, or dropped by a later change: see 'dynamo admin status'";
+
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(1);
 
     public static Command Create()
     {
         var watch = Watch.Option();
-        var wait = CommandLine.Flag("--wait", "First wait until the committed plan has ended. Exits 3 if it is cleared.");
+        var wait = CommandLine.Flag("--wait", "First wait until the committed plan and its handoffs have ended. "
+            + "Exits 3 if the plan is cleared, or a handoff waits for a member that is down.");
         const string Description = "Shows partitions in transfer: source, target, amount, rate, and what each waits for.";
         return AdminCall.Make(new Command("transfers", Description) { watch, wait }, call =>
         {
@@ -44,21 +48,33 @@ internal static class TransfersCommand
     {
         var (_, first) = await call.FindAsync();
         if (first.Ring.PartitionCount == 0) throw new FailedException($"node {first.Node} has no ring yet");
-        var (fate, ring, nodes) = await new ClusterPoll(call, first).UntilAsync(
-            PollAsync, poll => poll.Fate != PlanFate.Pending, TimeSpan.MaxValue);
-        if (fate == PlanFate.Dropped)
-            throw new FailedException("the plan was cleared, or dropped by a later change: see 'dynamo admin status'");
-        if (call.IsJson) PrintJson(ring, nodes, toGo: null);
-        else PrintTable(ring, nodes, toGo: null);
+        var silence = new Stopwatch();
+        var last = await new ClusterPoll(call, first).UntilAsync(PollAsync, poll => poll.IsFinal, TimeSpan.MaxValue);
+        if (last.Failure is { } failure) throw new FailedException(failure);
+        if (call.IsJson) PrintJson(last.Ring, last.Nodes, toGo: null);
+        else PrintTable(last.Ring, last.Nodes, toGo: null);
         return ExitCodes.Done;
 
-        async Task<(PlanFate Fate, RingInfo Ring, IReadOnlyList<NodeTransfers> Nodes)> PollAsync(NodeAddress contact, ClusterInfo now)
+        async Task<Poll> PollAsync(NodeAddress contact, ClusterInfo now)
         {
-            var current = PlanFates.OfCurrent(first.Directory.State, now.Directory.State);
-            if (current != PlanFate.Done) return (current, now.Ring, []);
-            return (current, now.Ring, await call.Admin.TransfersAsync(contact, call.Timeout, call.Cancellation));
+            var fate = PlanFates.OfCurrent(first.Directory.State, now.Directory.State);
+            if (fate != PlanFate.Done) return new(now.Ring, [], IsDone: false, fate == PlanFate.Dropped ? Cleared : null);
+
+            // A former owner reports its handoffs only once it knows that the plan has ended.
+            var spread = new StateSpread(call.Admin.Nodes, contact, call.Timeout, call.Cancellation) { IsOfRing = true };
+            var cluster = await spread.UntilAsync(HaveSameOwners, call.Timeout);
+            var nodes = await call.Admin.TransfersAsync(contact, call.Timeout, call.Cancellation);
+            var handOffs = new HandOffs(cluster, nodes);
+            if (handOffs.Silent.Length == 0) silence.Reset();
+            else silence.Start();
+            var whySilent = silence.Elapsed < MaxSilence ? null
+                : $"no answer from {NodeNames.Some(handOffs.Silent)}, whose handoffs may not have ended";
+            return new(now.Ring, nodes, spread.IsAgreed && handOffs.AreDone, handOffs.WhyStuck() ?? whySilent);
         }
     }
+
+    private static bool HaveSameOwners(ClusterState one, ClusterState other) =>
+        one.Ring.IsSamePlan(other.Ring) && one.Ring.IsSettled == other.Ring.IsSettled;
 
     // Transfers that progress come before those that wait.
     private static (string Kind, NodeId Node, PartitionTransfer Report)[] Rows(IReadOnlyList<NodeTransfers> nodes) =>
@@ -105,4 +121,9 @@ internal static class TransfersCommand
             json.WriteFields(JsonLine.FieldsOf(TransferDocument.Of(node, kind == "receives" ? "receive" : "hand-off", report)));
         json.WriteNodes("silent", Silent(nodes));
     });
+
+    private sealed record Poll(RingInfo Ring, IReadOnlyList<NodeTransfers> Nodes, bool IsDone, string? Failure)
+    {
+        public bool IsFinal => IsDone || Failure is not null;
+    }
 }
