@@ -68,14 +68,16 @@ internal sealed class QuorumPut : QuorumRequest
         var (request, self) = ((PutRequest)call.Request, context.View.Self);
         var (condition, bucket) = (request.Terms!.Condition, context.OptionsOf(request.Key.Bucket));
         var write = WriteOf(context, request, bucket);
+        var nowMs = context.Clock.NowMs;
         var reason = found.IsSurelyAbsent
-            ? condition.WhyNotOnAbsentKey(found.Merged, write) : condition.WhyNot(found.Merged, write, context.Clock.NowMs);
+            ? condition.WhyNotOnAbsentKey(found.Merged, write) : condition.WhyNot(found.Merged, write, nowMs);
         if (reason is not null) return new Outcome.ConditionFailed(reason, found.Merged);
         try
         {
             if (condition != PutCondition.None)
             {
-                var put = new QuorumPut(context, call, bucket, condition.Extend(write, found.Merged)) { _observed = found.Merged };
+                var replacing = condition.Extend(write, found.Merged).Replacing(found.Merged, nowMs);
+                var put = new QuorumPut(context, call, bucket, replacing) { _observed = found.Merged };
                 put._check = new ConditionCheck(self, first == self, found.Answered);
                 put.Begin(mayRelay: false);
             }
@@ -128,6 +130,7 @@ internal sealed class QuorumPut : QuorumRequest
         {
             Content = put.Content,
             SeenUpdates = seenUpdates,
+            Expiry = put.Terms?.ExpiryInForce ?? ExpiryRule.Set,
         };
     }
 
@@ -162,7 +165,7 @@ internal sealed class QuorumPut : QuorumRequest
         var (limits, (span, trace)) = (Context.Settings.Limits, TraceAsk("mint", 0));
         var terms = _put.Terms is not { } asked ? null : new MintTerms(
             Context.Clock.NowMs, asked.Condition, asked.Operation, limits.Requests.MaxValueBytes, asked.IsAgain)
-        { Observed = _observed, KeepsExpiry = asked.KeepsExpiry, MaxMergedBytes = Context.MaxSiblingBytes };
+        { Observed = _observed, RemovesData = asked.RemovesData, MaxMergedBytes = Context.MaxSiblingBytes };
         var key = new RecordKey(Key, Coordination.Participants[0].FallbackFor);
         _withdrawal = _steering is not null && again is null ? new Withdrawal() : null;
         var mint = new Mint(key, _write, _conflicts, limits.RecordBytes, again, terms)

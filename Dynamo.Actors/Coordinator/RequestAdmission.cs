@@ -202,7 +202,12 @@ internal sealed class RequestAdmission
             return list.Bucket.Length > 0 && StorageKey.WhyNotBucket(list.Bucket) is { } why ? new(why, "bucket") : null;
         if (request is not PutRequest { Terms: { } terms } put) return null;
         if (terms.TtlMs is { } ttl && BucketOptions.ValidateTtl(ttl) is { } badTtl) return badTtl;
-        if (terms.Operation is null) return terms.KeepsExpiry ? new("only an update of a data type can keep expiry") : null;
+        if (terms.RemovesData && !put.IsDelete) return new("only a delete can remove a data type");
+        if (terms.Operation is null)
+        {
+            var isUpdate = terms.Condition == PutCondition.IfContext && !put.IsDelete;
+            return isUpdate || terms.Expiry == ExpiryRule.Set ? null : new("only an update can keep an expiry");
+        }
         if (put.IsDelete || terms.Condition != PutCondition.None)
             return new("an update of a data type can be neither a delete nor conditional");
         return _context.OptionsOf(put.Key.Bucket).Conflicts != ConflictMode.LastWriteWins ? null

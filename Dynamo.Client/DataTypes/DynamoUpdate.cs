@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.DataTypes;
+using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
 namespace Dynamo.Client.DataTypes;
@@ -16,7 +17,7 @@ public sealed class DynamoUpdate
 
     internal bool KeepsExpiry { get; private init; }
 
-    internal PutTerms Terms => new(Operation: Operation, KeepsExpiry: KeepsExpiry);
+    internal PutTerms Terms => new(Operation: Operation) { Expiry = KeepsExpiry ? ExpiryRule.Keep : ExpiryRule.Set };
 
     /// <summary>
     /// The same update, but an existing value keeps its expiry. The TTL of the request or bucket applies only if the

@@ -265,7 +265,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _cluster.Seen(replies.StateHash, now);
 
         ClientReply Completed(ClientReply reply, Attempt attempt) => reply is QueryReply page
-            ? page with { ServedBy = (attempt.Node, replies.StateHash) } : Failures.Explained(attempt.Whole(reply), attempt);
+            ? page with { ServedBy = (attempt.Node, replies.StateHash) } : attempt.Whole(reply);
     }
 
     private void OnReply(Attempt attempt, ClientReply reply, TimeSpan now)

@@ -17,12 +17,6 @@ internal static class Failures
     public static DynamoException Unclear(RequestFailed refusal) =>
         new DynamoUnavailableException($"{refusal.Reason.Replace(LegacyTexts.NothingWritten, "", StringComparison.Ordinal)}, and a node that was sent this write before did not answer: the write may have taken effect") { IsTimeout = true, MayHaveTakenEffect = true };
 
-    /// <summary>Rewords the refusal by an older node, which reads the keep-expiry option as an invalid TTL.</summary>
-    public static ClientReply Explained(ClientReply reply, Attempt attempt) =>
-        reply is RequestFailed { Violation: { Code: FailureCodes.Unsupported } bad } && attempt.Call.Request is PutRequest { Terms.KeepsExpiry: true }
-            ? RequestFailed.Of(reply.Id, bad with { Reason = $"node {attempt.Node} cannot keep a value's expiry: upgrade all nodes first" })
-            : reply;
-
     /// <summary>The time of a call was over before the client came to send it.</summary>
     public static DynamoException Unsent(Call call, int inFlight) => new DynamoOverloadedException(
         $"this client has {inFlight} requests in flight, and could not send this one within {call.Timeout.TotalSeconds:0.###}s: it had no effect");

@@ -72,13 +72,15 @@ internal abstract record RegisterOperation
             // A context that the key's clock does not cover is from before a tombstone that has been reaped.
             return HasSeen(state.Siblings) && state.Clock.Covers(Write.Context)
                 ? null
-                : "the key was deleted or has expired since the context was read";
+                : PutConditions.Gone;
         }
 
         /// <summary>False if the client has sent the write twice, and the first attempt is the key's value.</summary>
         public override bool Changes(VersionSet state) => state.Holding(Write.WriteId) is null;
 
-        public override VersionSet Apply(VersionSet state, Dot dot) => new(ClockWith(state, dot), [Write.Under(dot)]);
+        // The state has no expired value, so the time does not matter.
+        public override VersionSet Apply(VersionSet state, Dot dot) =>
+            new(ClockWith(state, dot), [Write.Replacing(state, nowMs: 0).Under(dot)]);
 
         private bool HasSeen(ImmutableArray<Sibling> siblings) => siblings.All(sibling => Write.Context.Covers(sibling.Dot));
     }

@@ -145,8 +145,8 @@ public sealed record MintTerms(long NowMs, PutCondition Condition, DataOperation
     /// <summary>What a read quorum held before the operation or condition; merged into the record first.</summary>
     public VersionSet Observed { get; init; } = VersionSet.Empty;
 
-    /// <summary>The operation keeps the expiry of a living value; the write's own applies to a new one.</summary>
-    public bool KeepsExpiry { get; init; }
+    /// <summary>The write is a <see cref="DataRemoval"/>.</summary>
+    internal bool RemovesData { get; init; }
 
     /// <summary>Limit for a value that merged past <see cref="MaxValueBytes"/> and does not grow.</summary>
     public int MaxMergedBytes { get; init; } = int.MaxValue;
@@ -221,7 +221,9 @@ public sealed record Mint(
             held = current.Merge(terms.Observed, Conflicts);
             if (terms.Condition.WhyNot(held.Versions, Write, terms.NowMs) is { } reason) return Refused(current, isCondition: true, reason);
         }
-        var after = held.Put(LaterThan(held, long.MinValue), store.Store, store.NextSequence, out var dot);
+        var write = LaterThan(held, long.MinValue);
+        if (Terms is { RemovesData: true }) write = write with { Context = DataRemoval.Widen(write.Context, held.Versions) };
+        var after = held.Put(write, store.Store, store.NextSequence, out var dot);
         var last = Conflicts == ConflictMode.LastWriteWins ? after.Versions.LastWriteOnly() : after.Versions;
         if (last.Bytes > MaxBytes && last.Bytes > held.Versions.Bytes && last.Siblings.Length > 1) return new Applied(Key, current, current);
         return new Applied(Key, current, ReferenceEquals(last, after.Versions) ? after : after with { Versions = last }, dot)
@@ -243,10 +245,9 @@ public sealed record Mint(
             var tenures = store.FormerIds.Prepend(store.Store).Select(id => new Tenure(id, start));
             begun = begun with { Versions = begun.Versions.Retire(tenures) };
         }
-        var write = LaterThan(merged, long.MinValue) with
+        var write = LaterThan(merged, long.MinValue).Replacing(merged.Versions, terms.NowMs) with
         {
             Context = Write.Context.Join(merged.Versions.Clock),
-            ExpiresMs = (terms.KeepsExpiry ? merged.Versions.LatestExpiry(terms.NowMs) : null) ?? Write.ExpiresMs,
             IsTyped = true,
             IsAgain = terms.IsAgain,
         };

@@ -78,6 +78,12 @@ public sealed class CausalContext : IEquatable<CausalContext>
         return true;
     }
 
+    /// <summary>Whether some dot is in both sets.</summary>
+    internal bool Overlaps(CausalContext other) => Runs().Any(mine => other.Runs().Any(theirs =>
+        mine.Tenure == theirs.Tenure && mine.First <= theirs.Last && theirs.First <= mine.Last));
+
+    private IEnumerable<DotRun> Runs() => Vector.Select(v => new DotRun(v.Tenure, 1, v.Count)).Concat(Cloud);
+
     public CausalContext With(Dot dot)
     {
         if (Cloud.IsEmpty && dot.Count == CountOf(dot.Tenure) + 1) return new CausalContext(Advance(Vector, dot), Cloud);
@@ -99,7 +105,7 @@ public sealed class CausalContext : IEquatable<CausalContext>
     /// <param name="dots">Sorted.</param>
     public CausalContext Without(IEnumerable<Dot> dots)
     {
-        var runs = Vector.Select(v => new DotRun(v.Tenure, 1, v.Count)).Concat(Cloud).ToList();
+        var runs = Runs().ToList();
         runs.Sort();
         var kept = new List<DotRun>(runs.Count + 1);
         using var next = dots.GetEnumerator();

@@ -16,6 +16,8 @@ public enum PutCondition : byte
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class PutConditions
 {
+    internal const string Gone = "the key was deleted or has expired since the context was read";
+
     /// <summary>Widens the context of a put whose condition holds, so that the put leaves no false sibling.</summary>
     public static Write Extend(this PutCondition condition, Write write, VersionSet held)
     {
@@ -31,7 +33,7 @@ public static class PutConditions
     /// </summary>
     internal static string? WhyNotOnAbsentKey(this PutCondition condition, VersionSet held, Write write) =>
         condition == PutCondition.IfContext && !write.IsTombstone && !held.Clock.Covers(write.Context)
-            ? "the key was deleted or has expired since the context was read" : null;
+            ? Gone : null;
 
     /// <summary>Why the condition does not hold; null: it holds, or the write is here already and met it when it came.</summary>
     /// <param name="held">The key's set, as far as it is known here.</param>
@@ -45,9 +47,18 @@ public static class PutConditions
                 return live == 0 ? null : $"the key has {(live == 1 ? "a value" : $"{live} values")}";
             case PutCondition.IfContext:
                 var unseen = held.Siblings.Count(s => !s.IsProposal && !write.Context.Covers(s.Dot));
-                return unseen == 0 ? null : $"the key has {(unseen == 1 ? "a write" : $"{unseen} writes")} that the context has not seen";
+                if (unseen == 0) return WhyNoExpiry(held, write, nowMs);
+                return $"the key has {(unseen == 1 ? "a write" : $"{unseen} writes")} that the context has not seen";
             default:
                 return null;
         }
+    }
+
+    // A put that takes its expiry from the value that was read needs that value. It must not bring an expired one back.
+    private static string? WhyNoExpiry(VersionSet held, Write write, long nowMs)
+    {
+        if (write.Expiry == ExpiryRule.Set) return null;
+        if (!held.Clock.Covers(write.Context)) return "the replicas that responded lack a write that the context has seen";
+        return held.IsGone(nowMs) ? Gone : null;
     }
 }

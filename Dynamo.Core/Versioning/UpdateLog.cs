@@ -171,8 +171,9 @@ internal sealed class UpdateLog
         return new UpdateLog(entries.MoveToImmutable(), deleted, retired);
     }
 
-    // A typed value starts with its format, its kind and the dots that it has seen. Null: the value is damaged.
-    private static CausalContext? SeenBy(Sibling typed)
+    /// <summary>A typed value starts with its format, its kind and the dots that it has seen.</summary>
+    /// <returns>Null: the value is damaged.</returns>
+    public static CausalContext? SeenBy(Sibling typed)
     {
         try
         {

@@ -17,6 +17,14 @@ public sealed record Write(
     /// <summary>The <see cref="UnsettledUpdates"/> that came with the context.</summary>
     internal ImmutableArray<UpdateLog.Entry> SeenUpdates { get; init; } = [];
 
+    /// <summary>Unless it is <see cref="ExpiryRule.Set"/>, the write must pass through <see cref="Replacing"/>.</summary>
+    internal ExpiryRule Expiry { get; init; }
+
+    /// <summary>The write with the expiry that its rule gives it in place of these siblings.</summary>
+    internal Write Replacing(VersionSet held, long nowMs) => Expiry == ExpiryRule.Set
+        ? this
+        : this with { ExpiresMs = Expiry.Choose(held.LatestExpiry(nowMs), ExpiresMs), Expiry = ExpiryRule.Set };
+
     /// <summary>The sibling that the write makes.</summary>
     public Sibling Under(Dot dot) =>
         new(dot, Value, IsTombstone, WriteId, TimestampMs, ExpiresMs, IsTyped) { Content = Content };

@@ -115,11 +115,20 @@ public sealed record ListRequest(long Id, ListPlace Place, string Bucket, ReadOn
 /// <param name="TtlMs">Milliseconds until the value expires; 0: never; null: as the bucket says.</param>
 /// <param name="Operation">An update of a data type, in place of a value.</param>
 /// <param name="IsAgain">Another node was sent this update before, and may have taken it.</param>
-/// <param name="KeepsExpiry">The update keeps the expiry of a living value; the TTL applies to a new one.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PutTerms(
-    PutCondition Condition = PutCondition.None, long? TtlMs = null, DataOperation? Operation = null, bool IsAgain = false,
-    bool KeepsExpiry = false);
+    PutCondition Condition = PutCondition.None, long? TtlMs = null, DataOperation? Operation = null, bool IsAgain = false)
+{
+    /// <summary>For an update of a data type, and from feature level 0.15.0 for a put with a conditional context.</summary>
+    internal ExpiryRule Expiry { get; init; }
+
+    /// <summary>The delete is a <see cref="DataRemoval"/>. Needs feature level 0.15.0.</summary>
+    internal bool RemovesData { get; init; }
+
+    /// <summary>An update of a data type that names no TTL extends the expiry without asking for it.</summary>
+    internal ExpiryRule ExpiryInForce =>
+        this is { Operation: not null, TtlMs: null, Expiry: ExpiryRule.Set } ? ExpiryRule.Extend : Expiry;
+}
 
 /// <summary>The requests that gathered for one node while the last batch to it was being sent.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

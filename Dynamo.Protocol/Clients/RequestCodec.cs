@@ -36,7 +36,10 @@ internal static class RequestCodec
 
     // Likewise in the TTL field: content headers precede the context, inside its length.
     private const long HasContent = 1L << 61;
-    private const long TtlFlags = KeepExpiry | HasContent;
+
+    // Likewise in the TTL field, from feature level 0.15.0 on.
+    private const long ExtendExpiry = 1L << 60, RemovesData = 1L << 59;
+    private const long TtlFlags = KeepExpiry | HasContent | ExtendExpiry | RemovesData;
 
     private static readonly PutTerms NoTerms = new();
 
@@ -139,7 +142,8 @@ internal static class RequestCodec
 
     private static void Write(ByteWriter to, PutRequest put, PutTerms terms)
     {
-        var flags = (terms.KeepsExpiry ? KeepExpiry : 0) | (put.Content is null ? 0 : HasContent);
+        var expiry = terms.Expiry switch { ExpiryRule.Keep => KeepExpiry, ExpiryRule.Extend => ExtendExpiry, _ => 0 };
+        var flags = expiry | (put.Content is null ? 0 : HasContent) | (terms.RemovesData ? RemovesData : 0);
         var ttlField = flags != 0 ? flags + (terms.TtlMs + 1 ?? 0) : terms.TtlMs;
         to.Byte((byte)(
             (put.IsDelete ? Terms.IsDelete : Terms.None) | (ttlField is null ? Terms.None : Terms.HasTtl)
@@ -216,8 +220,11 @@ internal static class RequestCodec
             condition,
             flags == 0 ? ttl : ttl == flags ? null : ttl - flags - 1,
             terms.HasFlag(Terms.HasOperation) ? DataCodec.ReadOperation(ref from) : null,
-            terms.HasFlag(Terms.IsAgain),
-            KeepsExpiry: (flags & KeepExpiry) != 0);
+            terms.HasFlag(Terms.IsAgain))
+        {
+            Expiry = (flags & KeepExpiry) != 0 ? ExpiryRule.Keep : (flags & ExtendExpiry) != 0 ? ExpiryRule.Extend : ExpiryRule.Set,
+            RemovesData = (flags & RemovesData) != 0,
+        };
     }
 
     // One byte for the common request that overrides nothing.

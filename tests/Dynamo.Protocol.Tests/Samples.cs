@@ -104,6 +104,10 @@ internal static class Samples
             [new RequestFailed(1, FailureKind.QuorumNotMet, "a", 2, 1) { IsCoded = true, IsBeforeWrite = true }], 5),
         ["not stored"] = new ClientReplies([new RequestFailed(1, FailureKind.NotStored, "full")], 5),
         ["put, kept for a minute"] = new ClientBatch([Put with { Terms = new PutTerms(TtlMs: 60_000) }]),
+        ["put that extends the expiry"] = new ClientBatch(
+            [Put with { Terms = new PutTerms(PutCondition.IfContext) { Expiry = ExpiryRule.Extend } }]),
+        ["delete of a whole data type"] = new ClientBatch(
+            [Put with { Value = default, IsDelete = true, Context = new byte[] { 1, 2 }, Terms = new PutTerms { RemovesData = true } }]),
         ["put if absent"] = new ClientBatch([Put with { Terms = new PutTerms(PutCondition.IfAbsent) }]),
         ["delete if unchanged"] = new ClientBatch([Put with { Value = default, IsDelete = true, Context = new byte[] { 1, 2 }, Terms = new PutTerms(PutCondition.IfContext) }]),
         ["increment"] = new ClientBatch([Update(new DataOperation.Add(-300))]),

@@ -59,7 +59,7 @@ public sealed class UpdateTests
     public void An_update_can_keep_the_expiry_of_a_living_value(long before, bool keeps, long after)
     {
         var held = Update(VersionSet.Empty, AddThree, expiresMs: before).Versions;
-        var updated = Update(VersionSet.Empty, AddThree with { Observed = held, KeepsExpiry = keeps }, expiresMs: 5000);
+        var updated = Update(VersionSet.Empty, AddThree with { Observed = held }, 5000, rule: keeps ? ExpiryRule.Keep : ExpiryRule.Set);
         Assert.Equal(after, Assert.Single(updated.Versions.Siblings).ExpiresMs);
     }
 
@@ -74,9 +74,9 @@ public sealed class UpdateTests
     private VersionSet Delete(CausalContext seen) => VersionSet.Of(
         new Write(seen, default, IsTombstone: true, 0, NowMs + 9), new Dot(new Tenure(new StoreId(++_stores), 1), 1));
 
-    private Applied Update(VersionSet held, MintTerms terms, long expiresMs = 0, ulong writeId = 0)
+    private Applied Update(VersionSet held, MintTerms terms, long expiresMs = 0, ulong writeId = 0, ExpiryRule rule = default)
     {
-        var write = new Write(CausalContext.Empty, default, IsTombstone: false, writeId, NowMs, expiresMs);
+        var write = new Write(CausalContext.Empty, default, IsTombstone: false, writeId, NowMs, expiresMs) { Expiry = rule };
         return new Mint(new RecordKey(StorageKey.Of("key")), write, ConflictMode.Siblings, Terms: terms)
             .Apply(new Record(0, held), new MintingStore(new StoreId(++_stores), () => 1));
     }

@@ -112,7 +112,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSer
             (WireMutation.UpdateLogsDropped, ReadAnswers reads) =>
                 new ReadAnswers([.. reads.Answers.Select(a => a.Set is { } set ? a with { Set = new(set.Clock, set.Siblings) } : a)]),
             (WireMutation.ContextsIgnored, ClientBatch batch) => Changed(batch, p => p with { Context = default }),
-            (WireMutation.KeepTtlDropped, ClientBatch batch) => Changed(batch, terms => terms with { KeepsExpiry = false }),
+            (WireMutation.KeepTtlDropped, ClientBatch batch) => Changed(batch, terms => terms with { Expiry = ExpiryRule.Set }),
+            (WireMutation.RemovalsLeaveUpdates, ClientBatch batch) => Changed(batch, terms => terms with { RemovesData = false }),
             (WireMutation.MapUpdatesLoseAField, ClientBatch batch) => Changed(batch, (PutTerms terms) =>
                 terms.Operation is DataOperation.Fields { Updates: [_, .. var rest] } map
                     ? terms with { Operation = map with { Updates = rest } } : terms),

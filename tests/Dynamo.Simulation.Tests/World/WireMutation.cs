@@ -77,6 +77,12 @@ public enum WireMutation
     /// <summary>An update that is sent again has another id, so that it counts twice.</summary>
     ResentUpdatesAreNew,
 
+    /// <summary>A client resends updates although it does not resend puts.</summary>
+    UpdatesAlwaysResent,
+
+    /// <summary>A delete that names no context removes only the version of a data type that it has read.</summary>
+    RemovalsLeaveUpdates,
+
     /// <summary>Replicas do not pass on the ids of recent updates.</summary>
     UpdateLogsDropped,
 
