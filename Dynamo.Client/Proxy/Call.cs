@@ -146,9 +146,10 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
 
     private CallRoute NewRoute()
     {
-        // An update that reaches two nodes counts once: it may always be sent again.
-        var isResent = options.ResendsPuts || Request is PutRequest { Terms.Operation: not null };
-        var route = new CallRoute(Request.Key, Request is PutRequest, isResent, Deadline, options.AttemptTimeout) { Steering = Steering };
+        var route = new CallRoute(Request.Key, Request is PutRequest, options.ResendsPuts, Deadline, options.AttemptTimeout)
+        {
+            Steering = Steering,
+        };
         if (_first != default) route.To(_first, Began);
         return route;
     }

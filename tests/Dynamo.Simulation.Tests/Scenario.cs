@@ -24,6 +24,7 @@ public sealed record Scenario
         ["resends-puts"] = new() { ResendsPuts = true },
         ["clock-bucket"] = new() { Nodes = 3, Focus = Step.LastWrite, Faults = [Fault.Crash, Fault.FullDisk] },
         ["data-types"] = new() { Nodes = 3, Focus = Step.OwnData },
+        ["resends-updates"] = new() { Nodes = 3, Focus = Step.OwnData, ResendsPuts = true },
         ["drops"] = new() { Focus = Step.Scratch, Faults = [Fault.Crash, Fault.CutOff] },
         ["backups"] = new() { BacksUp = true, Restores = true, ChangesRing = true, ChangesN = true },
         ["restores"] =

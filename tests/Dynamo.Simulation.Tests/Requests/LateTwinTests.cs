@@ -78,7 +78,7 @@ public sealed class LateTwinTests
     {
         using var cluster = new SimCluster(new SimWorld(1) { StallsRepair = true }, new SimOptions(Nodes: 3));
         cluster.World.RunFor(TimeSpan.FromSeconds(5));
-        test(cluster, cluster.Client("c1", resendsPuts: false));
+        test(cluster, cluster.Client("c1", resendsPuts: true));
         return 0;
     });
 
