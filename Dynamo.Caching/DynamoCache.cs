@@ -67,17 +67,22 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
 
     private async Task ReplaceInOrderAsync(DynamoKey key, CacheEntry? entry, CancellationToken token)
     {
-        var replaced = await _turns.WriteAsync(
+        var replacing = _turns.RunAsync(
             key, AnyReplacement, turn => DynamoResult.OfAsync(ReplaceAsync(key, entry, RequestSettings.InTurn(null, turn), token)),
-            _maxWait, token).ConfigureAwait(false);
-        if (!replaced.IsDone) throw replaced.Error;
+            _maxWait, token);
+        (await replacing.WaitAsync(token).ConfigureAwait(false)).OrThrow();
     }
 
     // Each attempt reads first, so it replaces an earlier one that took effect without a response.
-    private async Task<GetResult> ReplaceAsync(
-        DynamoKey key, CacheEntry? entry, RequestSettings settings, CancellationToken token)
+    private Task<GetResult> ReplaceAsync(DynamoKey key, CacheEntry? entry, RequestSettings settings, CancellationToken token)
     {
-        for (int conflicts = 0, failures = 0; ;)
+        var conflicts = new Conflicts(ClientClock.Of(client), token);
+        var retry = new Retry(ClientClock.Of(client), token) { MaxAttempts = MaxFailures };
+        var lostRaces = 0;
+        DynamoException? failedWrite = null;
+        return retry.RunAsync(() => conflicts.RunAsync(ReadAndWriteAsync), isFinal: error => error != failedWrite);
+
+        async Task<GetResult> ReadAndWriteAsync()
         {
             var got = await client.GetAsync(key, RequestSettings.Fresh(settings), token).ConfigureAwait(false);
             if (entry is null && !got.IsFound) return got;
@@ -85,18 +90,11 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
             token.ThrowIfCancellationRequested();
             var next = entry ?? CacheEntry.RemovalOf(got.Values);
             // Renewals are rare. Repeated conflicts are with other sets, and any of those may win.
-            var put = await WriteAsync(key, next, got.Context, conflicts < MaxConflicts, settings, CancellationToken.None)
+            var put = await WriteAsync(key, next, got.Context, lostRaces < MaxConflicts, settings, CancellationToken.None)
                 .ConfigureAwait(false);
             if (put.IsDone) return got;
-            if (put.Error is DynamoConditionException)
-            {
-                // In a linearizable bucket, a write without a condition conflicts too.
-                if (++conflicts == Conflicts.MaxTries) throw put.Error;
-                if (conflicts > MaxConflicts)
-                    await Conflicts.BackOffAsync(ClientClock.Of(client), conflicts, token).ConfigureAwait(false);
-            }
-            else if (!put.Error.IsTransient || ++failures == MaxFailures) throw put.Error;
-            else await new Retry(ClientClock.Of(client), token).BackOffAsync(failures).ConfigureAwait(false);
+            if (put.Error is DynamoConditionException) lostRaces++;
+            throw failedWrite = put.Error;
         }
     }
 

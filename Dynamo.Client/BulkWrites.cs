@@ -40,7 +40,7 @@ public static class BulkWrites
             var settings = (write.Settings ?? RequestSettings.Default) with { OnResent = doubt.Raise };
             if (!write.IsRemove) return client.OverwriteAsync(write.Key, write.Value, settings, cancellation);
             return doubt.IsRaised
-                ? Conflicts.RetryAsync(ClientClock.Of(client), () => DeleteAgainAsync(write.Key, settings), cancellation)
+                ? new Conflicts(ClientClock.Of(client), cancellation).RunAsync(() => DeleteAgainAsync(write.Key, settings))
                 : client.RemoveAsync(write.Key, settings, cancellation);
         }
 
@@ -48,7 +48,8 @@ public static class BulkWrites
         async Task<PutResult> DeleteAgainAsync(DynamoKey key, RequestSettings settings)
         {
             var got = await client.GetAsync(key, RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
-            return await client.DeleteAsync(key, got.Context, settings, cancellation).ConfigureAwait(false);
+            var removing = RequestSettings.Removing(settings, got);
+            return await client.DeleteAsync(key, got.Context, removing, cancellation).ConfigureAwait(false);
         }
 
         void Report(BulkWrite write, BulkOutcome outcome)

@@ -1,53 +1,49 @@
+using System.Runtime.CompilerServices;
+
 namespace Dynamo.Client;
 
 /// <summary>Repeats a read and its write after another writer was first.</summary>
-internal static class Conflicts
+/// <param name="clock">The client's clock.</param>
+/// <param name="cancellation">Ends the tries.</param>
+internal sealed class Conflicts(ClientClock clock, CancellationToken cancellation)
 {
-    public const int MaxTries = 20;
-
-    public static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
-
+    public const int DefaultMaxTries = 20;
     private const int MaxDoublings = 8;
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>The pause is drawn anew each time, so that two writers do not meet again and again.</summary>
-    /// <param name="clock">The client's clock.</param>
-    /// <param name="tries">The tries so far, from 1.</param>
-    /// <param name="cancellation">Ends the pause.</param>
-    public static Task BackOffAsync(ClientClock clock, int tries, CancellationToken cancellation) =>
-        clock.PauseAsync(FirstPause * Math.Pow(2, Math.Min(tries, MaxDoublings) * ClientClock.Jitter), cancellation);
+    /// <summary>Includes the first try.</summary>
+    public int MaxTries { get; init; } = DefaultMaxTries;
 
-    /// <summary>For a write without a condition, which meets a conflict only in a linearizable bucket.</summary>
-    /// <param name="clock">The client's clock.</param>
-    /// <param name="readAndWrite">Makes one try.</param>
-    /// <param name="cancellation">Ends the tries.</param>
-    public static async Task<T> RetryAsync<T>(ClientClock clock, Func<Task<T>> readAndWrite, CancellationToken cancellation)
-    {
-        for (var tries = 1; ; tries++)
-        {
-            try
-            {
-                return await readAndWrite().ConfigureAwait(false);
-            }
-            catch (DynamoConditionException) when (tries < MaxTries)
-            {
-                await BackOffAsync(clock, tries, cancellation).ConfigureAwait(false);
-            }
-        }
-    }
+    /// <summary>No further try starts after this time on the clock.</summary>
+    public TimeSpan Deadline { get; init; } = TimeSpan.MaxValue;
 
-    /// <summary>Like <see cref="RetryAsync"/>, for a try that returns its failure.</summary>
-    /// <param name="clock">The client's clock.</param>
-    /// <param name="readAndWrite">Makes one try.</param>
-    /// <param name="isConflict">Whether another writer was first in a try.</param>
-    /// <param name="cancellation">Ends the tries.</param>
-    public static async Task<T> RetryWhileAsync<T>(
-        ClientClock clock, Func<Task<T>> readAndWrite, Func<T, bool> isConflict, CancellationToken cancellation)
+    /// <param name="readAndWrite">Makes one try. A <see cref="DynamoConditionException"/> in its result is a conflict.</param>
+    /// <returns>The first result without a conflict, or else a <see cref="DynamoOverloadedException"/>.</returns>
+    public async Task<DynamoResult<T>> TryRunAsync<T>(Func<Task<DynamoResult<T>>> readAndWrite)
+        where T : class
     {
         for (var tries = 1; ; tries++)
         {
             var result = await readAndWrite().ConfigureAwait(false);
-            if (!isConflict(result) || tries == MaxTries) return result;
-            await BackOffAsync(clock, tries, cancellation).ConfigureAwait(false);
+            if (result.Error is not DynamoConditionException conflict) return result;
+            // Drawn anew each time, so that two writers do not meet again and again.
+            var pause = conflict.RetryAfter + (FirstPause * Math.Pow(2, Math.Min(tries, MaxDoublings) * ClientClock.Jitter));
+            if (tries >= MaxTries || clock.Now + pause > Deadline) return new(null, GaveUp(conflict, tries));
+            await clock.PauseAsync(pause, cancellation).ConfigureAwait(false);
+            // The process may have stood still meanwhile.
+            if (clock.Now > Deadline) return new(null, GaveUp(conflict, tries));
         }
     }
+
+    /// <summary>Like <see cref="TryRunAsync"/>, for a try that throws its failure.</summary>
+    public async Task<T> RunAsync<T>(Func<Task<T>> readAndWrite)
+    {
+        var result = await TryRunAsync(() => DynamoResult.OfAsync(BoxAsync())).ConfigureAwait(false);
+        return result.OrThrow().Value!;
+
+        async Task<StrongBox<T>> BoxAsync() => new(await readAndWrite().ConfigureAwait(false));
+    }
+
+    private static DynamoOverloadedException GaveUp(DynamoConditionException last, int tries) =>
+        new($"the key is too busy, and try {tries} was the last: {last.Message}");
 }

@@ -34,26 +34,21 @@ public sealed partial class DynamoClient
     {
         var owned = Owned(value, settings);
         var hasRun = false;
-        var (done, error) = await StartAsync().ConfigureAwait(false);
+        var overwrite = InOrderAsync(key, KindOf(settings), owned.Length, RunAsync, settings, cancellation);
+        var (done, error) = await overwrite.ConfigureAwait(false);
         if (done is null) return new(null, error);
         return hasRun ? done.Result : done.ForReplaced();
-
-        Task<DynamoResult<Overwrite>> StartAsync()
-        {
-            if (!_options.IsNodeOwned) return InOrderAsync(key, KindOf(settings), RunAsync, settings, cancellation);
-            var takesTurns = owned.Length >= MinBytesToTakeTurns || IsLinearizable(key.Bucket);
-            return takesTurns ? InTurnAsync(key, RunAsync, settings, cancellation) : RunAsync(settings);
-        }
 
         Task<DynamoResult<Overwrite>> RunAsync(RequestSettings? asked)
         {
             hasRun = true;
-            return Conflicts.RetryWhileAsync(
-                Clock, () => ReadAndPutAsync(key, owned, asked, cancellation), IsConflict, cancellation);
+            return new Conflicts(Clock, cancellation).TryRunAsync(() => ReadAndPutAsync(key, owned, asked, cancellation));
         }
     }
 
-    /// <summary>Deletes the values that R replicas hold. Another client's concurrent write stays.</summary>
+    /// <summary>
+    /// Deletes the values that R replicas hold. Another client's concurrent put stays, but a data type goes as a whole.
+    /// </summary>
     /// <remarks>
     /// Waits for this client's earlier overwrites and removes of the key, reads the key, and then deletes with its
     /// context. Each step has its own timeout. In a linearizable bucket, the call reads again if another writer was first.
@@ -62,52 +57,53 @@ public sealed partial class DynamoClient
     /// <returns>False if the key had no value. Nothing is written then.</returns>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public async Task<bool> RemoveAsync(
-        DynamoKey key, RequestSettings? settings = null, CancellationToken cancellation = default)
-    {
-        var remove = _options.IsNodeOwned ? RunAsync(settings) : InOrderAsync(key, kind: null, RunAsync, settings, cancellation);
-        var removed = await remove.ConfigureAwait(false);
-        return removed.IsDone ? removed.Value.IsFound : throw removed.Error;
+        DynamoKey key, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        await RemoveWithReceiptAsync(key, settings, cancellation).ConfigureAwait(false) is not null;
 
-        Task<DynamoResult<GetResult>> RunAsync(RequestSettings? asked) =>
-            Conflicts.RetryWhileAsync(Clock, () => ReadAndDeleteAsync(key, asked, cancellation), IsConflict, cancellation);
+    /// <returns>Null: the key had no value.</returns>
+    internal async Task<PutResult?> RemoveWithReceiptAsync(DynamoKey key, RequestSettings? settings, CancellationToken cancellation)
+    {
+        var removal = await InOrderAsync(key, kind: null, valueBytes: 0, RunAsync, settings, cancellation).ConfigureAwait(false);
+        return removal.IsDone ? removal.Value.Receipt : throw removal.Error;
+
+        Task<DynamoResult<Removal>> RunAsync(RequestSettings? asked) =>
+            new Conflicts(Clock, cancellation).TryRunAsync(() => ReadAndDeleteAsync(key, asked, cancellation));
     }
 
     /// <summary>As far as this client has heard.</summary>
     internal bool IsLinearizable(string bucket) => Site?.Directory?.State.IsLinearizable(bucket) == true;
 
-    /// <summary>Runs a read and its write after this client's earlier ones of the key, or after one timeout.</summary>
-    internal Task<T> InTurnAsync<T>(
-        DynamoKey key, Func<RequestSettings, Task<T>> readAndWrite, RequestSettings? settings,
-        CancellationToken cancellation) =>
-        _turns.RunAsync(key, turn => readAndWrite(RequestSettings.InTurn(settings, turn)), MaxWait(settings), cancellation);
+    /// <summary>Runs a read and its write after this client's earlier ones of the key. It waits for one timeout at most.</summary>
+    /// <inheritdoc cref="KeyTurns.RunAsync" path="/param"/>
+    internal Task<DynamoResult<T>> InTurnAsync<T>(
+        DynamoKey key, object? kind, Func<RequestSettings, Task<DynamoResult<T>>> readAndWrite, RequestSettings? settings,
+        CancellationToken cancellation)
+        where T : class
+    {
+        // An invalid timeout fails the operation's first request.
+        var maxWait = settings?.Timeout is { } timeout && IsValid(timeout) ? timeout : Timeout;
+        return _turns.RunAsync(key, kind, turn => readAndWrite(RequestSettings.InTurn(settings, turn)), maxWait, cancellation);
+    }
 
     /// <summary>A get of which only the context is valid.</summary>
     internal Task<DynamoResult<GetResult>> TryGetContextAsync(
         DynamoKey key, RequestSettings? settings, CancellationToken cancellation) =>
         ReadAsync(ResultForm.TryGet, key, RequestSettings.Fresh(settings), cancellation, isContextOnly: Level >= FeatureLevel.V060);
 
-    private static bool IsConflict<T>(DynamoResult<T> result)
-        where T : class => result.Error is DynamoConditionException;
-
     // Who has copied the value makes no difference to the write.
     private static RequestSettings KindOf(RequestSettings? settings) =>
         settings is { OwnsValue: true } ? settings with { OwnsValue = false } : settings ?? RequestSettings.Default;
 
+    // The caller's task ends with its cancellation. A write that was sent keeps its turn until the response, because the
+    // next call's read must see it.
     private Task<DynamoResult<T>> InOrderAsync<T>(
-        DynamoKey key, object? kind, Func<RequestSettings, Task<DynamoResult<T>>> readAndWrite, RequestSettings? settings,
-        CancellationToken cancellation)
-        where T : class => _turns.WriteAsync(
-            key, kind, turn => readAndWrite(RequestSettings.InTurn(settings, turn)), MaxWait(settings), cancellation);
-
-    // An invalid timeout fails the operation's first request.
-    private TimeSpan MaxWait(RequestSettings? settings) =>
-        (settings?.Timeout ?? Timeout) is var timeout && IsValid(timeout) ? timeout : TimeSpan.Zero;
-
-    // The next call's read must see a write that was sent, so the turn lasts until the response.
-    private CancellationToken CancellationOfWrite(CancellationToken cancellation)
+        DynamoKey key, object? kind, int valueBytes, Func<RequestSettings?, Task<DynamoResult<T>>> readAndWrite,
+        RequestSettings? settings, CancellationToken cancellation)
+        where T : class
     {
-        cancellation.ThrowIfCancellationRequested();
-        return _options.IsNodeOwned ? cancellation : CancellationToken.None;
+        var takesTurns = !_options.IsNodeOwned || valueBytes >= MinBytesToTakeTurns || IsLinearizable(key.Bucket);
+        var write = takesTurns ? InTurnAsync(key, kind, readAndWrite, settings, cancellation) : readAndWrite(settings);
+        return write.WaitAsync(cancellation);
     }
 
     private async Task<DynamoResult<Overwrite>> ReadAndPutAsync(
@@ -116,21 +112,26 @@ public sealed partial class DynamoClient
         var got = await TryGetContextAsync(key, settings, cancellation).ConfigureAwait(false);
         if (!got.IsDone) return new(null, got.Error);
         var context = got.Value.Context;
-        var put = await WriteOwnedAsync(
-            ResultForm.TryPut, key, owned, isDelete: false, context, settings, CancellationOfWrite(cancellation))
+        cancellation.ThrowIfCancellationRequested();
+        var put = await WriteOwnedAsync(ResultForm.TryPut, key, owned, isDelete: false, context, settings, CancellationToken.None)
             .ConfigureAwait(false);
         return new(new Overwrite(context, put), put.Error);
     }
 
-    /// <returns>What the key held.</returns>
-    private async Task<DynamoResult<GetResult>> ReadAndDeleteAsync(
+    private async Task<DynamoResult<Removal>> ReadAndDeleteAsync(
         DynamoKey key, RequestSettings? settings, CancellationToken cancellation)
     {
         var got = await TryGetAsync(key, RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
-        if (got.Value is not { IsFound: true } held) return got;
-        var deleted = await TryDeleteAsync(key, held.Context, settings, CancellationOfWrite(cancellation)).ConfigureAwait(false);
-        return deleted.IsDone ? got : new(null, deleted.Error);
+        if (!got.IsDone) return new(null, got.Error);
+        if (!got.Value.IsFound) return new(new Removal(Receipt: null), null);
+        cancellation.ThrowIfCancellationRequested();
+        var removing = RequestSettings.Removing(settings, got.Value);
+        var deleted = await TryDeleteAsync(key, got.Value.Context, removing, CancellationToken.None).ConfigureAwait(false);
+        return new(new Removal(deleted.Value), deleted.Error);
     }
+
+    /// <param name="Receipt">Null: the key had no value.</param>
+    private sealed record Removal(PutResult? Receipt);
 
     /// <summary>An overwrite's put, and the context that it has read.</summary>
     private sealed record Overwrite(DynamoContext Read, DynamoResult<PutResult> Result)

@@ -3,7 +3,6 @@ using Akka.Configuration;
 using Dynamo.Client.DataTypes;
 using Dynamo.Client.Proxy;
 using Dynamo.Client.Telemetry;
-using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -30,8 +29,6 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     /// <summary>The longest allowed timeout of a request.</summary>
     public static readonly TimeSpan LongestTimeout = TimeSpan.FromHours(1);
 
-    private static readonly PutTerms IfAbsent = new(PutCondition.IfAbsent);
-    private static readonly PutTerms IfUnchanged = new(PutCondition.IfContext);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
     private readonly DynamoClientOptions _options;
     private readonly ActorSystem _system;
@@ -194,7 +191,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         DynamoKey key, DynamoContext context, RequestSettings? settings = null, CancellationToken cancellation = default) =>
         WriteAsync(ResultForm.Put, key, default, isDelete: true, context, settings, cancellation, IfUnchanged);
 
-    /// <summary>Updates a value of one of the data types. The update may be sent again to another node if one does not answer.</summary>
+    /// <summary>Updates a value of one of the data types.</summary>
+    /// <remarks>Unless the settings name a TTL, an existing value keeps its expiry, or gets the bucket's TTL if that is later.</remarks>
     /// <param name="key">At least 1 byte. A key that holds nothing gets a value of the update's type.</param>
     /// <param name="update">The update.</param>
     /// <param name="settings">Overrides of the bucket's options for this request.</param>
@@ -311,7 +309,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         var asked = settings ?? RequestSettings.Default;
         try
         {
-            if (asked.Ttl is { } ttl && !isDelete) terms = (terms ?? new PutTerms()) with { TtlMs = Checked(ttl) };
+            terms = isDelete ? TermsOfDelete(asked, terms) : TermsOfPut(key, asked, terms);
             var put = new PutRequest(
                 0, Stored(key), context.Token, value, isDelete, NextWriteId(), asked, 0, Terms: terms);
             if (isDelete || terms?.Operation is not null || ContentOf(asked) is not { } content)
@@ -345,13 +343,6 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     {
         if (_random == Random.Shared) return (ulong)_random.NextInt64(1, long.MaxValue);
         lock (_random) return (ulong)_random.NextInt64(1, long.MaxValue);
-    }
-
-    private static long Checked(TimeSpan ttl)
-    {
-        // Zero means never, so a part of a millisecond must not become zero.
-        var ms = (long)(ttl > TimeSpan.Zero ? Math.Ceiling(ttl.TotalMilliseconds) : Math.Floor(ttl.TotalMilliseconds));
-        return BucketOptions.ValidateTtl(ms) is { } bad ? throw DynamoBadRequestException.Of(bad) : ms;
     }
 
     private Task<T> AskAsync<T>(ResultForm<T> form, ClientRequest request, RequestSettings asked, CancellationToken cancellation)

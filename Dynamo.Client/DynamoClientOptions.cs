@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Configuration;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Versioning;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -46,9 +47,10 @@ public sealed record DynamoClientOptions
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Whether a put or delete that gets no answer within <see cref="AttemptTimeout"/> is resent to the next replica, so that a node that dies or hangs
-    /// fails no write. Copies of the same put merge into one. But if the first copy took effect, and was read and replaced before the second arrived, its
-    /// value reappears as a sibling. Without this option such a put fails after <see cref="Timeout"/>, and may have taken effect.
+    /// Whether a write that gets no answer within <see cref="AttemptTimeout"/> is resent to the next replica, so that a
+    /// node that dies or hangs fails no write. Copies of the same write merge into one. But a put's value reappears as
+    /// a sibling if its first copy was replaced before the second arrived, and an update of a busy data type can count
+    /// twice. Without this option such a write fails after <see cref="Timeout"/>, and may have taken effect.
     /// </summary>
     public bool ResendsPuts { get; init; }
 
@@ -215,6 +217,12 @@ public sealed record RequestSettings(
     /// </summary>
     internal bool OwnsValue { get; init; }
 
+    /// <summary>For the put of an update. <see cref="Ttl"/> is then the remaining TTL that its get has shown.</summary>
+    internal ExpiryRule Expiry { get; init; }
+
+    /// <summary>For a delete: it is a <see cref="Core.DataTypes.DataRemoval"/>.</summary>
+    internal bool RemovesData { get; init; }
+
     /// <summary>Reads and writes majorities of the first site's primaries, which the coordinator counts.</summary>
     internal static RequestSettings Majority { get; } =
         new(Ttl: TimeSpan.Zero) { IsMajority = true, AllowStale = false, StaysInFirstSite = true };
@@ -229,6 +237,10 @@ public sealed record RequestSettings(
     /// <summary>The settings of the requests of an operation that has its turn.</summary>
     internal static RequestSettings InTurn(RequestSettings? settings, Proxy.ICompleter completer) =>
         (settings ?? Default) with { Completer = completer };
+
+    /// <summary>The settings of a delete whose caller has named no context, and which has read the key itself.</summary>
+    internal static RequestSettings? Removing(RequestSettings? settings, GetResult read) =>
+        read.Data.Count == 0 ? settings : (settings ?? Default) with { RemovesData = true };
 
     /// <summary>The settings of a read on which a write depends.</summary>
     internal static RequestSettings Fresh(RequestSettings? settings) => (settings ?? Default) with { AllowStale = false };

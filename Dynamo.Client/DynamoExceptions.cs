@@ -76,7 +76,7 @@ public sealed class DynamoBadContextException(string message) : DynamoException(
 /// </summary>
 public sealed class DynamoCursorExpiredException(string message) : DynamoException(message);
 
-/// <summary>The nodes tried are at their limit of requests in flight. Nothing was done; try again later.</summary>
+/// <summary>The nodes tried, the client or the key have too many requests. Nothing was done; try again later.</summary>
 public sealed class DynamoOverloadedException(string message) : DynamoException(message);
 
 /// <summary>The condition of a conditional put does not hold. Nothing was done.</summary>
@@ -84,6 +84,9 @@ public sealed class DynamoConditionException(string message, DynamoContext conte
 {
     /// <summary>The context of what the key holds, as far as the coordinator knew.</summary>
     public DynamoContext Context { get; } = context;
+
+    /// <summary>A new read before this time would meet the same refusal.</summary>
+    internal TimeSpan RetryAfter { get; init; }
 }
 
 /// <summary>A key has siblings, and its bucket's resolver refuses to choose.</summary>

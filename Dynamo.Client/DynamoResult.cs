@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.ExceptionServices;
 
 namespace Dynamo.Client;
 
@@ -13,6 +14,13 @@ public record DynamoResult<T>(T? Value, DynamoException? Error)
     [MemberNotNullWhen(true, nameof(Value))]
     [MemberNotNullWhen(false, nameof(Error))]
     public bool IsDone => Error is null;
+
+    /// <summary>The result. An error keeps the stack trace that it may have.</summary>
+    internal T OrThrow()
+    {
+        if (!IsDone) ExceptionDispatchInfo.Throw(Error);
+        return Value;
+    }
 }
 
 internal static class DynamoResult

@@ -91,7 +91,8 @@ public static class ItemDeletes
     {
         try
         {
-            await client.DeleteAsync(item.Key, item.Result.Context, settings, cancellation).ConfigureAwait(false);
+            var removing = RequestSettings.Removing(settings, item.Result);
+            await client.DeleteAsync(item.Key, item.Result.Context, removing, cancellation).ConfigureAwait(false);
             return true;
         }
         catch (DynamoConditionException)

@@ -1,109 +1,69 @@
-using Dynamo.Client.Proxy;
-
 namespace Dynamo.Client;
 
 /// <summary>
-/// The running and waiting operations of one key. Their blocked callers complete the running one's calls, so that no
-/// wait for a turn depends on the thread pool.
+/// Decides the order of one key's operations. They stand in the order of their calls: first those that share the running
+/// one's write, then the running one, and then the queued ones. Not thread-safe.
 /// </summary>
-/// <param name="gate">Hold it for all members but <see cref="TryPost"/>.</param>
-internal sealed class KeyQueue(Lock gate) : ICompleter
+internal sealed class KeyQueue
 {
-    private LinkedList<Turn>? _waiting;
-    private List<BlockedCaller>? _blocked;
+    private readonly LinkedList<Turn> _turns = [];
 
-    // The latest call that was left to the thread pool.
-    private Call? _pooled;
+    public bool IsEmpty => _turns.Count == 0;
 
-    // More than one only after a wait has run out.
-    private int _running;
-
-    public bool IsIdle => _running == 0;
-
-    public void Add(Turn turn)
+    /// <returns>True: the operation must run now.</returns>
+    public bool Add(Turn turn)
     {
-        if (turn.Caller is { } caller)
-        {
-            (_blocked ??= []).Add(caller);
-            // The pool may have no thread left for it. Completing a call twice is harmless.
-            if (_pooled is { IsOver: false } call) caller.TryPost(call);
-        }
-        if (IsIdle)
-        {
-            _running++;
-            return;
-        }
-        turn.Wait = new();
-        turn.IsWaiting = true;
-        turn.Place = (_waiting ??= []).AddLast(turn);
+        turn.State = IsEmpty ? TurnState.Running : TurnState.Queued;
+        _turns.AddLast(turn.Place);
+        return turn.State == TurnState.Running;
     }
 
-    /// <returns>False: the operation has started or ended.</returns>
+    /// <summary>Takes out a cancelled operation.</summary>
+    /// <returns>False: it runs or has ended.</returns>
     public bool TryWithdraw(Turn turn)
     {
-        if (!turn.IsWaiting) return false;
-        if (turn.Place is not null) Dequeue(turn);
-        Forget(turn);
+        if (turn.State is not (TurnState.Queued or TurnState.Sharing)) return false;
+        Remove(turn);
         return true;
     }
 
-    /// <summary>Takes a queued operation and the later neighbours that share a write with it.</summary>
-    /// <returns>The last of them, which must run. Null: the operation is not queued.</returns>
-    public Turn? Start(Turn? first)
-    {
-        if (first?.Place is null) return null;
-        List<Turn> sharing = [first];
-        while (sharing[^1].Place!.Next?.Value is { } next && next.Replaces(first)) sharing.Add(next);
-        sharing.ForEach(Dequeue);
-        _running++;
-        return LastOf(sharing);
-    }
+    /// <summary>Takes out an operation that has waited for too long.</summary>
+    /// <returns>False: it is no longer queued.</returns>
+    public bool TryGiveUp(Turn turn) => turn.State == TurnState.Queued && TryWithdraw(turn);
 
-    /// <summary>Ends a running operation. If it has taken the place of others, they end with it.</summary>
-    /// <param name="turn">The operation.</param>
-    /// <param name="replacesOthers">False: the latest of the others runs in its place.</param>
-    /// <returns>The operation that must run now, and the others that have ended.</returns>
-    public (Turn? Next, List<Turn>? Replaced) End(Turn turn, bool replacesOthers)
+    /// <summary>Ends the running operation.</summary>
+    /// <param name="running">The operation.</param>
+    /// <param name="replacesOthers">False: the latest of those that share its write runs in its place.</param>
+    /// <returns>The operations that have ended with it, and the one that must run now.</returns>
+    public (IReadOnlyList<Turn> Replaced, Turn? Next) End(Turn running, bool replacesOthers)
     {
-        Forget(turn);
-        turn.Replaced?.RemoveAll(earlier => !earlier.IsWaiting);
-        if (!replacesOthers && turn.Replaced is { Count: > 0 } others) return (LastOf(others), null);
-        turn.Replaced?.ForEach(Forget);
-        _running--;
-        return (IsIdle ? Start(_waiting?.First?.Value) : null, turn.Replaced);
-    }
-
-    public bool TryPost(Call call)
-    {
-        lock (gate)
+        Remove(running);
+        if (IsEmpty) return ([], null);
+        List<Turn> replaced = [];
+        while (replacesOthers && _turns.First?.Value is { State: TurnState.Sharing } earlier)
         {
-            for (var i = 0; i < _blocked?.Count; i++)
-            {
-                if (_blocked[i].TryPost(call)) return true;
-            }
-            _pooled = call;
-            return false;
+            Remove(earlier);
+            replaced.Add(earlier);
         }
+        return (replaced, StartNext());
     }
 
-    private static Turn LastOf(List<Turn> sharing)
+    // Of the first operation and the neighbours that share a write with it, the last one runs.
+    private Turn? StartNext()
     {
-        var last = sharing[^1];
-        sharing.RemoveAt(sharing.Count - 1);
-        last.IsWaiting = false;
-        last.Replaced = sharing;
+        if (_turns.First?.Value is not { } last) return null;
+        while (last.Place.Next?.Value is { } next && next.State == last.State && next.Replaces(last))
+        {
+            last.State = TurnState.Sharing;
+            last = next;
+        }
+        last.State = TurnState.Running;
         return last;
     }
 
-    private void Dequeue(Turn turn)
+    private void Remove(Turn turn)
     {
-        _waiting!.Remove(turn.Place!);
-        turn.Place = null;
-    }
-
-    private void Forget(Turn turn)
-    {
-        turn.IsWaiting = false;
-        if (turn.Caller is { } caller) _blocked!.Remove(caller);
+        _turns.Remove(turn.Place);
+        turn.State = TurnState.Ended;
     }
 }

@@ -1,28 +1,49 @@
-using Dynamo.Client.Proxy;
-
 namespace Dynamo.Client;
 
-/// <summary>One operation's place in a <see cref="KeyQueue"/>.</summary>
-/// <param name="kind">Neighbours of an equal kind share one write. Null: the operation shares none.</param>
-internal sealed class Turn(object? kind)
+internal enum TurnState
 {
-    public BlockedCaller? Caller { get; } = BlockedCaller.Current;
+    /// <summary>An earlier operation on the key has not ended.</summary>
+    Queued,
 
-    /// <summary>
-    /// Ends the wait with the operation's outcome, or with null if the operation must run. Null: it has never waited.
-    /// </summary>
-    public TaskCompletionSource<Task?>? Wait { get; set; }
+    /// <summary>A later write runs in its place.</summary>
+    Sharing,
 
-    /// <summary>Its place in the queue, until it or the write that it shares starts.</summary>
-    public LinkedListNode<Turn>? Place { get; set; }
+    Running,
 
-    /// <summary>It has neither started nor ended.</summary>
-    public bool IsWaiting { get; set; }
+    Ended,
+}
 
-    /// <summary>The earlier operations that share its write, oldest first.</summary>
-    public List<Turn>? Replaced { get; set; }
+/// <summary>One operation's place in a <see cref="KeyQueue"/>.</summary>
+internal abstract class Turn
+{
+    protected Turn() => Place = new(this);
+
+    public LinkedListNode<Turn> Place { get; }
+
+    /// <summary>Only its queue changes it.</summary>
+    public TurnState State { get; set; }
+
+    /// <summary>Whether this write makes the earlier one pointless.</summary>
+    public abstract bool Replaces(Turn earlier);
+
+    /// <summary>Lets an operation run that has waited.</summary>
+    public abstract void Start();
+}
+
+/// <summary>A turn, and the wait of its caller.</summary>
+/// <param name="kind">Neighbours of an equal kind share one write. Null: the operation shares none.</param>
+internal sealed class Turn<T>(object? kind) : Turn
+{
+    private readonly TaskCompletionSource<Task<T>?> _wait = new();
+
+    /// <summary>Gives the outcome of an operation that has ended without running, or null once it must run.</summary>
+    public Task<Task<T>?> Wait => _wait.Task;
 
     private object? Kind => kind;
 
-    public bool Replaces(Turn earlier) => kind is not null && kind.Equals(earlier.Kind);
+    public override bool Replaces(Turn earlier) => kind is not null && earlier is Turn<T> other && kind.Equals(other.Kind);
+
+    public override void Start() => _wait.SetResult(null);
+
+    public void EndWith(Task<T> outcome) => _wait.SetResult(outcome);
 }

@@ -17,7 +17,7 @@ internal sealed class KeyReplacer(DynamoClient dynamo, RequestSettings settings)
         var typed = values.FindAll(value => value.Data is not null);
         if (typed.Count > 1) throw new BadRecordException("the key has siblings of several data types: keep one");
 
-        return await Conflicts.RetryAsync(dynamo.Clock, () => ReadAndWriteAsync(key, values, typed), CancellationToken.None);
+        return await new Conflicts(dynamo.Clock, CancellationToken.None).RunAsync(() => ReadAndWriteAsync(key, values, typed));
     }
 
     private async Task<bool> ReadAndWriteAsync(DynamoKey key, List<RecordValue> values, List<RecordValue> typed)
@@ -46,7 +46,9 @@ internal sealed class KeyReplacer(DynamoClient dynamo, RequestSettings settings)
     {
         var current = got is { Values: [], Data: [var held] } && held.TypeName == wanted.TypeName ? held : null;
         var mustDelete = got.IsFound && current is null;
-        if (mustDelete) await dynamo.DeleteAsync(key, got.Context, settings);
+        if (mustDelete) await dynamo.DeleteAsync(key, got.Context, RequestSettings.Removing(settings, got));
+        // An update that names no TTL would keep the old value's expiry.
+        write = write with { Ttl = write.Ttl ?? dynamo.TtlOf(key.Bucket) };
         try
         {
             await dynamo.ApplyAsync(key, DataDiff.Between(current, wanted), write);

@@ -23,18 +23,13 @@ internal static class GetCommand
             if (parsed.GetValue(key.Json)) DataText.PrintJson(key.KeyText(parsed), got);
             else if (!got.IsFound) await key.PrintNotFoundAsync(parsed, dynamo, cancellation);
             else if (parsed.GetValue(raw)) PrintRaw(got);
-            else if (Connections.AreKept && ShellLines.IsTerminal && got.Values.Count > 1 && got.Data.Count == 0) await ChooseAsync(dynamo, key, parsed, got, cancellation);
+            // Someone sits at the shell: the conflict can be resolved at once.
+            else if (Connections.AreKept && ShellLines.IsTerminal && got.Values.Count > 1 && got.Data.Count == 0)
+                await ResolveCommand.ChooseAsync(dynamo, key, parsed, got, number: null, ttl: null, cancellation);
             else PrintText(got);
             return got.IsFound ? ExitCodes.Done : ExitCodes.NotFound;
         });
         return command;
-    }
-
-    // Someone sits at the shell: the conflict can be resolved at once.
-    private static async Task ChooseAsync(DynamoClient dynamo, KeyOptions key, ParseResult parsed, GetResult got, CancellationToken cancellation)
-    {
-        ResolveCommand.Show(got);
-        if (ResolveCommand.Ask(got.Values.Count) is { } chosen) await ResolveCommand.PutAsync(dynamo, key, parsed, got, chosen, ttl: null, cancellation);
     }
 
     private static void PrintText(GetResult got)

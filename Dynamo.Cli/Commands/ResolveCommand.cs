@@ -5,6 +5,7 @@ using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Cli.Shell;
 using Dynamo.Client;
+using Dynamo.Client.Typed;
 
 namespace Dynamo.Cli.Commands;
 
@@ -15,7 +16,7 @@ internal static class ResolveCommand
     {
         var key = new KeyOptions(isWrite: true);
         var number = new Argument<int?>("number") { Description = "The sibling to keep, from 1; needs --context. If omitted, lists them and prompts.", Arity = ArgumentArity.ZeroOrOne };
-        var ttl = CommandLine.Ttl("New time to live: a number with ms, s, m, h or d, or never. Default: the bucket's TTL, not the sibling's.");
+        var ttl = CommandLine.Ttl("New time to live: a number with ms, s, m, h or d, or never. Default: the sibling keeps its expiry.");
         var context = new Option<string?>("--context")
         {
             Description = "The context of the 'get --json' that showed the siblings. Exits 4 if the key has changed since.",
@@ -40,27 +41,39 @@ internal static class ResolveCommand
             }
             if (got.Data.Count > 0) throw new FailedException($"the key {key.KeyText(parsed)} holds a data type, which cannot be chosen: 'dynamo put' replaces all that it holds");
             if (got.Values.Count < 2) throw new FailedException($"the key {key.KeyText(parsed)} has no siblings to choose from");
-            if (parsed.GetValue(number) is null) Show(got);
-            if ((parsed.GetValue(number) ?? Ask(got.Values.Count)) is not { } chosen) return ExitCodes.Done;
-            await PutAsync(dynamo, key, parsed, got, chosen, parsed.GetValue(ttl), cancellation);
+            await ChooseAsync(dynamo, key, parsed, got, parsed.GetValue(number), parsed.GetValue(ttl), cancellation);
             return ExitCodes.Done;
         });
         return command;
     }
 
-    /// <param name="chosen">From 1.</param>
-    /// <param name="ttl">Null: as the bucket says.</param>
-    public static async Task PutAsync(DynamoClient dynamo, KeyOptions key, ParseResult parsed, GetResult got, int chosen, TimeSpan? ttl, CancellationToken cancellation)
+    /// <param name="got">Has just been read.</param>
+    /// <param name="number">From 1. Null: the user is asked.</param>
+    /// <param name="ttl">Null: the sibling keeps its expiry.</param>
+    public static async Task ChooseAsync(
+        DynamoClient dynamo, KeyOptions key, ParseResult parsed, GetResult got, int? number, TimeSpan? ttl,
+        CancellationToken cancellation)
     {
+        var readAt = dynamo.Now;
+        if (number is null) Show(got);
+        if ((number ?? Ask(got.Values.Count)) is not { } chosen) return;
         if (chosen < 1 || chosen > got.Values.Count) throw new UsageException($"the sibling number must be between 1 and {got.Values.Count} (got {chosen})");
-        var (type, encoding, _) = got.Metadata[chosen - 1];
-        var settings = key.Settings(parsed) with { Ttl = ttl, ContentType = type, ContentEncoding = encoding };
+        var (type, encoding, ttlAtRead) = got.Metadata[chosen - 1];
+        var remaining = ttlAtRead - (dynamo.Now - readAt);
+        if (ttl is null && remaining <= TimeSpan.Zero)
+            throw new FailedException($"sibling {chosen} has expired meanwhile, and nothing was written");
+        var settings = key.Settings(parsed) with
+        {
+            Ttl = ttl ?? KeptMetadata.AsTtl(remaining),
+            ContentType = type,
+            ContentEncoding = encoding,
+        };
         var put = await dynamo.PutAsync(key.Key(parsed), got.Values[chosen - 1], got.Context, settings, cancellation);
         Receipt.Print(key.KeyText(parsed), put, "resolved", parsed.GetValue(key.Json));
     }
 
     /// <summary>Shows the siblings as a numbered list.</summary>
-    public static void Show(GetResult got)
+    private static void Show(GetResult got)
     {
         Console.Out.WriteLine($"{got.Values.Count} siblings, written concurrently:");
         for (var i = 0; i < got.Values.Count; i++) Console.Out.WriteLine($"  {i + 1}) {TerminalText.Value(got.Values[i])}");
@@ -69,7 +82,7 @@ internal static class ResolveCommand
 
     /// <returns>Null: all stay. So they do after Ctrl-C.</returns>
     /// <exception cref="UsageException">The answer is no number.</exception>
-    public static int? Ask(int count)
+    private static int? Ask(int count)
     {
         var question = $"Keep which sibling (1 to {count}, or Enter to keep all)? ";
         string? answer;

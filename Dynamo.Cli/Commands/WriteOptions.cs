@@ -39,7 +39,7 @@ internal sealed class WriteOptions(bool isDelete = false)
     /// <summary>Repeats a write that reads its own context, if it meets a conflict in a linearizable bucket.</summary>
     public Task<T> RunAsync<T>(
         ParseResult parsed, DynamoClient dynamo, Func<Task<T>> readAndWrite, CancellationToken cancellation) =>
-        IsAny(parsed) ? readAndWrite() : Conflicts.RetryAsync(dynamo.Clock, readAndWrite, cancellation);
+        IsAny(parsed) ? readAndWrite() : new Conflicts(dynamo.Clock, cancellation).RunAsync(readAndWrite);
 
     public DynamoClientOptions Over(ParseResult parsed, DynamoClientOptions options) => options with { ResendsPuts = parsed.GetValue(_resend) };
 

@@ -107,21 +107,22 @@ internal sealed class BucketDrop(
 
     private Task<bool> DeleteAsync(DynamoKey key, RequestSettings reads, bool onlyIfFound = false)
     {
-        return Conflicts.RetryAsync(nodes.Clock, ReadAndDeleteAsync, cancellation);
+        return new Conflicts(nodes.Clock, cancellation).RunAsync(ReadAndDeleteAsync);
 
         async Task<bool> ReadAndDeleteAsync()
         {
             var got = await ReadAsync(reads, asked => client.GetAsync(key, asked, cancellation)).ConfigureAwait(false);
             if (onlyIfFound && !got.IsFound) return false;
-            await DeleteAsync(key, got.Context, isCounted: _hinted.Contains(key.ToStorageKey())).ConfigureAwait(false);
+            var isCounted = _hinted.Contains(key.ToStorageKey());
+            await DeleteAsync(key, got.Context, isCounted, RequestSettings.Removing(null, got)).ConfigureAwait(false);
             return true;
         }
     }
 
-    private async Task DeleteAsync(DynamoKey key, DynamoContext context, bool isCounted)
+    private async Task DeleteAsync(DynamoKey key, DynamoContext context, bool isCounted, RequestSettings? settings = null)
     {
         await _retry.RunAsync(
-            () => client.DeleteAsync(key, context, cancellation: cancellation),
+            () => client.DeleteAsync(key, context, settings, cancellation),
             error => _missing.IsFinal(error) || MayDeleteLaterWrites(error)).ConfigureAwait(false);
         if (!isCounted) onDeleted?.Invoke();
     }

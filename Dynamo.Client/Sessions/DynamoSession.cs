@@ -26,7 +26,7 @@ public sealed class DynamoSession
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(200);
     private readonly IDynamoClient _client;
-    private readonly Dictionary<StorageKey, (SeenKey Seen, DynamoContext Context)> _keys = [];
+    private readonly Dictionary<StorageKey, (SeenKey Seen, DynamoContext Context, bool HoldsData)> _keys = [];
     private readonly Lock _gate = new();
     private readonly ClientClock _clock;
 
@@ -67,7 +67,10 @@ public sealed class DynamoSession
             .ConfigureAwait(false);
 
     /// <summary>Deletes everything that this session has seen of the key; other values stay.</summary>
-    /// <remarks>A key that the session has not used yet is read first, so its current values are deleted.</remarks>
+    /// <remarks>
+    /// A key that the session has not used yet is read first, so its current values are deleted. A data type goes as a
+    /// whole, with the updates that it has had since.
+    /// </remarks>
     /// <param name="key">At least 1 byte.</param>
     /// <param name="settings">Overrides of the bucket's options for this request.</param>
     /// <param name="cancellation">Cancels the wait; the delete may still take effect.</param>
@@ -77,6 +80,9 @@ public sealed class DynamoSession
         bool isKnown;
         lock (_gate) isKnown = _keys.ContainsKey(DynamoClient.Stored(key));
         if (!isKnown) await GetAsync(key, RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
+        bool holdsData;
+        lock (_gate) holdsData = _keys[DynamoClient.Stored(key)].HoldsData;
+        if (holdsData) settings = (settings ?? RequestSettings.Default) with { RemovesData = true };
         return await SeenAsync(key, _client.DeleteAsync(key, ContextOf(key), settings, cancellation), isFound: false)
             .ConfigureAwait(false);
     }
@@ -90,7 +96,7 @@ public sealed class DynamoSession
     public async Task<PutResult> ApplyAsync(DynamoKey key, DynamoUpdate update, RequestSettings? settings = null, CancellationToken cancellation = default)
     {
         ContextOf(key);
-        return await SeenAsync(key, _client.ApplyAsync(key, update, settings, cancellation), isFound: true)
+        return await SeenAsync(key, _client.ApplyAsync(key, update, settings, cancellation), isFound: true, isData: true)
             .ConfigureAwait(false);
     }
 
@@ -150,29 +156,33 @@ public sealed class DynamoSession
         {
             var seen = _keys.GetValueOrDefault(stored).Seen ?? SeenKey.Nothing;
             if (!seen.Accepts(clock, Now)) return false;
-            _keys[stored] = (seen.With(clock, got.IsFound, Now), got.Context);
+            _keys[stored] = (seen.With(clock, got.IsFound, Now), got.Context, got.Data.Count > 0);
             return true;
         }
     }
 
-    private async Task<PutResult> SeenAsync(DynamoKey key, Task<PutResult> write, bool isFound)
+    private async Task<PutResult> SeenAsync(DynamoKey key, Task<PutResult> write, bool isFound, bool isData = false)
     {
         try
         {
-            return Seen(key, await write.ConfigureAwait(false), isFound);
+            return Seen(key, await write.ConfigureAwait(false), isFound, isData);
         }
         catch (DynamoReplicationException e)
         {
-            Seen(key, e.Receipt, isFound);
+            Seen(key, e.Receipt, isFound, isData);
             throw;
         }
     }
 
-    private PutResult Seen(DynamoKey key, PutResult put, bool isFound)
+    private PutResult Seen(DynamoKey key, PutResult put, bool isFound, bool isData)
     {
         var stored = DynamoClient.Stored(key);
         var clock = ContextToken.Peek(put.Context.Token);
-        lock (_gate) _keys[stored] = ((_keys.GetValueOrDefault(stored).Seen ?? SeenKey.Nothing).With(clock, isFound, Now), put.Context);
+        lock (_gate)
+        {
+            var seen = _keys.GetValueOrDefault(stored).Seen ?? SeenKey.Nothing;
+            _keys[stored] = (seen.With(clock, isFound, Now), put.Context, isData);
+        }
         return put;
     }
 }

@@ -153,8 +153,8 @@ public sealed partial class DynamoBucket<T>
     /// In a linearizable bucket, they never do.
     /// </summary>
     /// <remarks>
-    /// The value keeps its content type and encoding, unless the settings name others. Its TTL restarts, from the
-    /// settings or the bucket; <see cref="UpdateKeepingTtlAsync"/> keeps the expiry.
+    /// The value keeps its content type and encoding, unless the settings name others. Unless they name a TTL, it also
+    /// keeps its expiry, or gets the bucket's TTL if that is later. A value that never expires stays so.
     /// </remarks>
     /// <param name="key">At least 1 byte of UTF-8.</param>
     /// <param name="mutate">
@@ -164,18 +164,14 @@ public sealed partial class DynamoBucket<T>
     /// <param name="maxTries">From 1. Tries are a few milliseconds apart at first, and twice as far each time.</param>
     /// <param name="cancellation">Cancels the wait; the last put may still take effect.</param>
     /// <returns>The value written, with the context of its put.</returns>
-    /// <exception cref="DynamoConditionException">Each time, someone else had written first.</exception>
+    /// <exception cref="DynamoOverloadedException">The key is so busy that the update got no turn, or lost each try.</exception>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public Task<Versioned<T>> UpdateAsync(
         string key, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20, CancellationToken cancellation = default) =>
         AlwaysUpdateAsync(key, mutate, settings, keepsTtl: false, maxTries, cancellation);
 
-    /// <summary>As <see cref="UpdateAsync"/>, but an existing value keeps its expiry, or its lack of one.</summary>
-    /// <remarks>
-    /// The TTL of the settings or the bucket applies only if the update creates the value. The expiry is kept to within
-    /// the latency of a request. A TTL cannot be under a second, so in a value's last second the update waits for the
-    /// expiry, and then finds no value.
-    /// </remarks>
+    /// <summary>As <see cref="UpdateAsync"/>, but an existing value keeps its expiry exactly.</summary>
+    /// <remarks>The TTL of the settings or the bucket applies only if the update creates the value.</remarks>
     /// <inheritdoc cref="UpdateAsync" path="/*[self::param or self::returns or self::exception]"/>
     public Task<Versioned<T>> UpdateKeepingTtlAsync(
         string key, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20,
@@ -202,9 +198,8 @@ public sealed partial class DynamoBucket<T>
     {
         ArgumentNullException.ThrowIfNull(condition);
         ArgumentNullException.ThrowIfNull(mutate);
-        return await UpdateInTurnAsync(
-            key, current => condition(current.Value), mutate, settings, keepsTtl, maxTries, cancellation)
-            .ConfigureAwait(false);
+        var update = new Update(this, key, current => condition(current.Value), mutate, keepsTtl);
+        return await update.RunAsync(settings, maxTries, TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Reads many keys, some at a time, and gives each result as it comes. A key that fails does not end the others.</summary>
@@ -302,61 +297,9 @@ public sealed partial class DynamoBucket<T>
         CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(mutate);
-        var outcome = await UpdateInTurnAsync(key, static _ => true, mutate, settings, keepsTtl, maxTries, cancellation)
-            .ConfigureAwait(false);
+        var update = new Update(this, key, static _ => true, mutate, keepsTtl);
+        var outcome = await update.RunAsync(settings, maxTries, TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
         return outcome.Current;
-    }
-
-    // In a linearizable bucket, only one update of a key can succeed at a time, and each other one would cost a round.
-    private Task<UpdateOutcome<T>> UpdateInTurnAsync(
-        string key, Func<Versioned<T>, bool> condition, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl,
-        int maxTries, CancellationToken cancellation)
-    {
-        return _client is DynamoClient client && client.IsLinearizable(Name)
-            ? client.InTurnAsync(Key(key), RunAsync, settings, cancellation)
-            : RunAsync(settings);
-
-        Task<UpdateOutcome<T>> RunAsync(RequestSettings? asked) =>
-            ReadAndPutAsync(key, condition, mutate, asked, keepsTtl, maxTries, cancellation);
-    }
-
-    private async Task<UpdateOutcome<T>> ReadAndPutAsync(
-        string key, Func<Versioned<T>, bool> condition, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl,
-        int maxTries, CancellationToken cancellation)
-    {
-        var clock = ClientClock.Of(_client);
-        for (var tries = 1; ; tries++)
-        {
-            var started = clock.Now;
-            var read = RequestSettings.Fresh(WithDemand(settings));
-            var got = await _client.GetAsync(Key(key), read, cancellation).ConfigureAwait(false);
-            var current = Resolved(key, got);
-            if (!condition(current)) return new UpdateOutcome<T>(isWritten: false, current);
-            var next = mutate(current.Value);
-            var write = WithType(KeptMetadata.WithContent(settings ?? RequestSettings.Default, got.Metadata))!;
-            if (keepsTtl && got.IsFound)
-            {
-                var ttl = KeptMetadata.RemainingTtl(got, clock.Now - started);
-                // Rounding up to the minimum instead would keep a busy key alive for ever.
-                if (ttl < KeptMetadata.MinTtl && tries < maxTries)
-                {
-                    var untilExpired = ttl > TimeSpan.Zero ? ttl.Value + Conflicts.FirstPause : Conflicts.FirstPause;
-                    await clock.PauseAsync(untilExpired, cancellation).ConfigureAwait(false);
-                    continue;
-                }
-                write = write with { Ttl = ttl < KeptMetadata.MinTtl ? KeptMetadata.MinTtl : ttl ?? TimeSpan.Zero };
-            }
-            try
-            {
-                var put = await _client.PutIfUnchangedAsync(Key(key), Encoded(next), got.Context, write, cancellation)
-                    .ConfigureAwait(false);
-                return new UpdateOutcome<T>(isWritten: true, new Versioned<T>(true, next, put.Context, 1));
-            }
-            catch (DynamoConditionException) when (tries < maxTries)
-            {
-                await Conflicts.BackOffAsync(clock, tries, cancellation).ConfigureAwait(false);
-            }
-        }
     }
 
     private static KeyResult<TValue> ResultOf<TValue>(string key, DynamoResult<TValue> result)

@@ -180,8 +180,9 @@ public sealed class DynamoCollection<T>
     /// <inheritdoc cref="DynamoBucket{T}.UpdateOnceAsync"/>
     public Task<OperationOutcome<T>> UpdateOnceAsync(
         DynamoSortKey sort, string operationId, OperationLogMember<T> log, Func<T?, bool> condition, Func<T?, T> change,
-        TimeSpan? retryFor = null, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        _bucket.At(sort).UpdateOnceAsync(Key, operationId, log, condition, change, retryFor, settings, cancellation);
+        TimeSpan? retryFor = null, RequestSettings? settings = null, CancellationToken cancellation = default,
+        bool? keepsTtl = null) =>
+        _bucket.At(sort).UpdateOnceAsync(Key, operationId, log, condition, change, retryFor, settings, cancellation, keepsTtl);
 
     /// <inheritdoc cref="DynamoBucket{T}.GetBatchAsync"/>
     public Task<IReadOnlyList<Versioned<T>>> GetBatchAsync(

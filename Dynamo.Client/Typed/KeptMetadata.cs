@@ -1,4 +1,5 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Versioning;
 
 namespace Dynamo.Client.Typed;
 
@@ -18,10 +19,25 @@ internal static class KeptMetadata
         };
     }
 
-    /// <summary>The time until the last sibling expires; null: never.</summary>
-    /// <param name="got">A result with at least one value.</param>
+    /// <summary>Lets the put of an update take its expiry from the value that it replaces.</summary>
+    /// <param name="settings">A TTL in them applies, unless the expiry is kept exactly.</param>
+    /// <param name="got">What the update has read.</param>
+    /// <param name="keepsTtl">The expiry stays exactly, and the bucket's TTL does not extend it.</param>
     /// <param name="elapsed">The time since the get was sent.</param>
-    public static TimeSpan? RemainingTtl(GetResult got, TimeSpan elapsed) =>
-        !got.HasMetadata ? throw new DynamoBadRequestException("the TTL cannot be kept: a node of 0.4.0 reports none")
-        : got.Metadata.Any(sibling => sibling.Ttl is null) ? null : got.Metadata.Max(sibling => sibling.Ttl) - elapsed;
+    public static RequestSettings WithExpiry(RequestSettings settings, GetResult got, bool keepsTtl, TimeSpan elapsed)
+    {
+        if (!got.IsFound || (settings.Ttl is not null && !keepsTtl)) return settings;
+        TimeSpan?[] ttls = [.. got.Metadata.Select(sibling => sibling.Ttl)];
+        if (got.Data.Count > 0) ttls = [.. ttls, got.DataTtl];
+        var remaining = ttls.Contains(null) ? null : ttls.Max() - elapsed;
+        return settings with { Ttl = AsTtl(remaining), Expiry = keepsTtl ? ExpiryRule.Keep : ExpiryRule.Extend };
+    }
+
+    /// <summary>The TTL that keeps a value's expiry, as far as a put can name it.</summary>
+    /// <param name="remaining">Null: the value never expires.</param>
+    public static TimeSpan AsTtl(TimeSpan? remaining)
+    {
+        if (remaining is not { } left) return TimeSpan.Zero;
+        return TimeSpan.FromMilliseconds(Math.Clamp((long)left.TotalMilliseconds, BucketOptions.MinTtlMs, BucketOptions.MaxTtlMs));
+    }
 }

@@ -25,9 +25,6 @@ internal sealed record OperationAttempt<T>(Versioned<T> Basis, T Value, Operatio
         if (!isFound) return "the key has no value, and may have been deleted or have expired since";
         if (log is null) return "the value has no operation log";
         if (log.Id != Log.Id || log.Count < Log.Count - 1) return "the value has another operation log";
-        var passed = log.Count - (Log.Count - 1);
-        return passed > log.Latest.Count
-            ? $"{passed} operations have passed since, and the log remembers only {log.Latest.Count}"
-            : null;
+        return log.WhyForgotten(passed: log.Count - (Log.Count - 1));
     }
 }

@@ -34,6 +34,14 @@ public sealed class OperationLog
 
     internal bool Has(string operationId) => Latest.Contains(operationId, StringComparer.Ordinal);
 
+    /// <param name="since">An earlier log of the key. Null: it had none.</param>
+    /// <returns>Null: this log has the id of each of its operations since then.</returns>
+    internal string? WhyForgotten(OperationLog? since) => WhyForgotten(passed: since?.Id == Id ? Count - since.Count : Count);
+
+    /// <returns>Null: this log has the ids of so many last operations.</returns>
+    internal string? WhyForgotten(long passed) =>
+        passed > Latest.Count ? $"{passed} operations have passed since, and the log remembers only {Latest.Count}" : null;
+
     internal OperationLog With(string operationId, int remembers) =>
         new(Id, Count + 1, [.. Latest.TakeLast(remembers - 1), operationId]);
 }

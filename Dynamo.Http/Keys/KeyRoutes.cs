@@ -33,7 +33,7 @@ internal sealed class KeyRoutes(NodeAccess node)
     ];
 
     private static readonly string[] Reads = RequestOptions.NamesOf([.. RequestOptions.Read, Names.Sort]);
-    private static readonly string[] Writes = RequestOptions.NamesOf([.. RequestOptions.Put, Names.Sort]);
+    private static readonly string[] Writes = RequestOptions.NamesOf([.. RequestOptions.Put, RequestOptions.AsUpdate, Names.Sort]);
     private static readonly string[] Deletes = RequestOptions.NamesOf([.. RequestOptions.Delete, Names.Sort]);
 
     public IEnumerable<Route> All =>
@@ -66,7 +66,7 @@ internal sealed class KeyRoutes(NodeAccess node)
         new("PUT", Pattern, "putKey", "keys", "Writes a key", PutAsync)
         {
             Description = "Without overwrite, a context or a condition the put is blind: existing values remain as siblings.",
-            Parameters = [.. Names.KeyOrItem, .. RequestOptions.Put, Encoding, Context, IfMatch, IfNoneMatch, Prefer],
+            Parameters = [.. Names.KeyOrItem, .. RequestOptions.Put, RequestOptions.AsUpdate, Encoding, Context, IfMatch, IfNoneMatch, Prefer],
             Body = new(null, "apple", $"Any bytes, up to dynamo.limits.value-bytes ({node.MaxValueBytes} on this node). The Content-Type is stored with them.", IsRequired: false),
             Answers = [.. Receipts, Failures.Condition, Failures.TooLarge, .. Failures.Request],
         },
@@ -101,7 +101,10 @@ internal sealed class KeyRoutes(NodeAccess node)
             // The array of a chunked body has unused room, which a copy drops.
             OwnsValue = http.Request.ContentLength is not null,
         };
-        var write = new KeyWrite(node.Client, node.Reads, http, PathNames.KeyOf(http, query), settings);
+        var write = new KeyWrite(node.Client, node.Reads, http, PathNames.KeyOf(http, query), settings)
+        {
+            IsUpdate = query.Flag("update"),
+        };
         var overwrites = query.Flag("overwrite");
         await ReceiptAsync(http, await write.PutAsync(await Body.ValueAsync(http, node.MaxValueBytes), overwrites));
     }

@@ -1,5 +1,5 @@
 using Dynamo.Client;
-using Dynamo.Core.Errors;
+using Dynamo.Client.Typed;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Errors;
@@ -13,60 +13,68 @@ namespace Dynamo.Http.Keys;
 internal sealed class KeyWrite(
     DynamoClient client, CountedReads reads, HttpContext http, DynamoKey key, RequestSettings settings)
 {
-    private const int MaxAttempts = 16;
     private readonly Preconditions _conditions = Preconditions.Of(http.Request);
     private readonly CancellationToken _aborted = http.RequestAborted;
+
+    /// <summary>The put takes its expiry from the value that it replaces.</summary>
+    public bool IsUpdate { get; init; }
 
     public async Task<OrProblem<PutResult>> PutAsync(ReadOnlyMemory<byte> value, bool overwrites)
     {
         var given = _conditions.GivenContext(http.Request);
         RequestOptions.CheckOverwrite(overwrites, given);
+        if (_conditions.IsEmpty && IsUpdate)
+            throw new ProblemException(400, "update needs If-Match, or If-None-Match: * for a new key", "update");
         if (_conditions.IsEmpty && overwrites) return await client.TryOverwriteAsync(key, value, settings, _aborted);
         if (_conditions.IsEmpty) return await client.TryPutAsync(key, value, given, settings, _aborted);
         if (_conditions.IsCreateOnly) return await client.TryPutIfAbsentAsync(key, value, settings, _aborted);
-        return await CompareAndSetAsync(
-            mustExist: false, seen => client.TryPutIfUnchangedAsync(key, value, seen, settings, _aborted));
+        return await ReadAndWriteAsync(mustExist: false, PutIfUnchangedAsync);
+
+        Task<DynamoResult<PutResult>> PutIfUnchangedAsync(GetResult got, DynamoContext seen)
+        {
+            var asked = IsUpdate ? KeptMetadata.WithExpiry(settings, got, keepsTtl: false, TimeSpan.Zero) : settings;
+            return client.TryPutIfUnchangedAsync(key, value, seen, asked, _aborted);
+        }
     }
 
     public async Task<OrProblem<PutResult>> DeleteAsync()
     {
         var context = _conditions.GivenContext(http.Request);
         if (!_conditions.IsEmpty)
-            return await CompareAndSetAsync(
-                mustExist: context.IsNone, seen => client.TryDeleteIfUnchangedAsync(key, seen, settings, _aborted));
+            return await ReadAndWriteAsync(
+                mustExist: context.IsNone, (_, seen) => client.TryDeleteIfUnchangedAsync(key, seen, settings, _aborted));
         if (!context.IsNone) return await client.TryDeleteAsync(key, context, settings, _aborted);
-        // In a linearizable bucket, a write between the read and the delete makes the delete fail.
-        return await Conflicts.RetryWhileAsync(
-            client.Clock, ReadAndDeleteAsync, deleted => deleted.Problem?.Code == FailureCodes.ConditionFailed, _aborted);
-    }
-
-    private async Task<OrProblem<PutResult>> ReadAndDeleteAsync()
-    {
-        var read = await ReadAsync(mustExist: true);
-        if (!read.IsDone) return read.Problem;
-        return await client.TryDeleteAsync(key, read.Value.Context, settings, _aborted);
+        return await ReadAndWriteAsync(
+            mustExist: true, (got, seen) => client.TryDeleteAsync(key, seen, RequestSettings.Removing(settings, got), _aborted));
     }
 
     // A lost race is evaluated again, because the preconditions may hold for the new value too (If-Match: *).
-    private async Task<OrProblem<PutResult>> CompareAndSetAsync(
-        bool mustExist, Func<DynamoContext, Task<DynamoResult<PutResult>>> write)
+    private async Task<OrProblem<PutResult>> ReadAndWriteAsync(
+        bool mustExist, Func<GetResult, DynamoContext, Task<DynamoResult<PutResult>>> write)
     {
-        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        Problem? refusal = null;
+        var result = await new Conflicts(client.Clock, _aborted).TryRunAsync(TryAsync);
+        return refusal is null ? result : refusal;
+
+        async Task<DynamoResult<PutResult>> TryAsync()
         {
             var read = await ReadAsync(mustExist);
-            if (!read.IsDone) return read.Problem;
+            if (!read.IsDone) return Refuse(read.Problem);
             var got = read.Value;
             var verdict = _conditions.Evaluate(got);
-            if (verdict != Verdict.Proceed) return Preconditions.Failure(http.Response, got, verdict);
+            if (verdict != Verdict.Proceed) return Refuse(Preconditions.Failure(http.Response, got, verdict));
             var context = _conditions.MatchedContext(got) ?? got.Context;
-            var result = await write(context);
-            if (result.Error is DynamoBadContextException && context != got.Context)
-                return Preconditions.Failure(http.Response, got, Verdict.IfMatchFailed);
-            if (result.Error is not DynamoConditionException) return result;
+            var written = await write(got, context);
+            if (written.Error is not DynamoBadContextException || context == got.Context) return written;
+            return Refuse(Preconditions.Failure(http.Response, got, Verdict.IfMatchFailed));
         }
-        // Not 412: the preconditions held each time.
-        return Problem.Of(
-            409, $"the key {key} changed during each of {MaxAttempts} attempts, and nothing was written: try again");
+
+        // Ends the tries.
+        DynamoResult<PutResult> Refuse(Problem problem)
+        {
+            refusal = problem;
+            return new(null, null);
+        }
     }
 
     private async Task<OrProblem<GetResult>> ReadAsync(bool mustExist)

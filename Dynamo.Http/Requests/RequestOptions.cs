@@ -47,7 +47,7 @@ internal static class RequestOptions
     public static readonly ImmutableArray<RouteParameter> Update =
     [
         .. Write,
-        Query("keep-ttl", typeof(bool), "true: an existing value keeps its expiry, and ttl applies only to a new one."),
+        Query("keep-ttl", typeof(bool), "true: an existing value keeps its expiry exactly, and ttl applies only to a new one."),
     ];
 
     public static readonly ImmutableArray<RouteParameter> Put =
@@ -55,6 +55,10 @@ internal static class RequestOptions
         Query("overwrite", typeof(bool), "true: replace what R replicas hold. A concurrent write stays as a sibling."),
         .. Write,
     ];
+
+    public static readonly RouteParameter AsUpdate = Query(
+        "update", typeof(bool),
+        "true, with If-Match: unless ttl is given, the value keeps its expiry, or gets the bucket's TTL if that is later.");
 
     /// <exception cref="ProblemException">A put has both overwrite and a context.</exception>
     public static void CheckOverwrite(bool overwrites, DynamoContext context)

@@ -56,12 +56,13 @@ public sealed class KeyTests
     public async Task Only_operations_on_the_same_item_take_turns()
     {
         var turns = new KeyTurns(ClientClock.Real);
-        var (item, first) = (new DynamoKey("cart") { Sort = "1" }, new TaskCompletionSource<int>());
-        _ = turns.RunAsync(item, _ => first.Task, Timeout.InfiniteTimeSpan, default);
-        Task<int>[] later = [.. new[] { item with { Sort = "2" }, "cart", item with { Sort = "1" } }
-            .Select(key => turns.RunAsync(key, _ => Task.FromResult(0), Timeout.InfiniteTimeSpan, default))];
+        var (item, first) = (new DynamoKey("cart") { Sort = "1" }, new TaskCompletionSource<DynamoResult<string>>());
+        var done = new DynamoResult<string>("done", null);
+        _ = turns.RunAsync(item, kind: null, _ => first.Task, Timeout.InfiniteTimeSpan, default);
+        Task[] later = [.. new[] { item with { Sort = "2" }, "cart", item with { Sort = "1" } }
+            .Select(key => turns.RunAsync(key, kind: null, _ => Task.FromResult(done), Timeout.InfiniteTimeSpan, default))];
         Assert.Equal([true, true, false], later.Select(operation => operation.IsCompleted));
-        first.SetResult(0);
+        first.SetResult(done);
         await later[^1];
     }
 

@@ -70,27 +70,26 @@ public sealed partial class OverwriteTests
     }
 
     [Fact]
-    public async Task An_operation_whose_wait_runs_out_starts_out_of_turn_and_later_ones_wait_for_both()
+    public async Task An_operation_whose_wait_runs_out_fails_as_overloaded_and_never_runs()
     {
         var turns = new KeyTurns(ClientClock.Real);
-        TaskCompletionSource<int> stuck = new(), late = new(), started = new();
-        var first = turns.RunAsync("cart", _ => stuck.Task, Timeout.InfiniteTimeSpan, default);
-        _ = turns.RunAsync("cart", _ => StartLate(), TimeSpan.FromMilliseconds(1), default);
-        await started.Task.WaitAsync(Given.Long);
-        var hasRun = false;
-        var last = turns.RunAsync("cart", _ => Task.FromResult(hasRun = true), Timeout.InfiniteTimeSpan, default);
+        var stuck = new TaskCompletionSource<DynamoResult<string>>();
+        List<string> started = [];
+        var first = turns.RunAsync("cart", kind: null, _ => stuck.Task, Timeout.InfiniteTimeSpan, default);
+        var late = Run("late", TimeSpan.FromMilliseconds(1));
+        var last = Run("last", Timeout.InfiniteTimeSpan);
 
-        stuck.SetResult(0);
-        await first;
-        Assert.False(hasRun);
-        late.SetResult(0);
-        Assert.True(await last);
+        Assert.False(Assert.IsType<DynamoOverloadedException>((await late.WaitAsync(Given.Long)).Error).MayHaveTakenEffect);
+        Assert.Empty(started);
+        stuck.SetResult(new("first", null));
+        await Task.WhenAll(first, last);
+        Assert.Equal(["last"], started);
 
-        Task<int> StartLate()
+        Task<DynamoResult<string>> Run(string name, TimeSpan maxWait) => turns.RunAsync("cart", kind: null, _ =>
         {
-            started.SetResult(0);
-            return late.Task;
-        }
+            started.Add(name);
+            return Task.FromResult(new DynamoResult<string>(name, null));
+        }, maxWait, default);
     }
 
     [Fact]

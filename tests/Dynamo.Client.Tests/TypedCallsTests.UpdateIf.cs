@@ -1,4 +1,5 @@
 using Dynamo.Client.Typed;
+using Dynamo.Core.Versioning;
 
 namespace Dynamo.Client.Tests;
 
@@ -30,8 +31,8 @@ public sealed partial class TypedCallsTests
 
         Assert.True(outcome.IsWritten);
         Assert.Equal("ab", outcome.Current.Value);
-        Assert.Null(Script.Writes[0]!.Ttl);
-        Assert.InRange(Script.Writes[1]!.Ttl!.Value, 0.9 * Hour, Hour);
+        Assert.Equal([ExpiryRule.Extend, ExpiryRule.Keep], Script.Writes.Select(write => write!.Expiry));
+        Assert.All(Script.Writes, write => Assert.InRange(write!.Ttl!.Value, 0.9 * Hour, Hour));
     }
 
     [Fact]

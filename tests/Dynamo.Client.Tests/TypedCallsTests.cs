@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text;
 using Dynamo.Client.DataTypes;
 using Dynamo.Client.Typed;
+using Dynamo.Core.Versioning;
 
 namespace Dynamo.Client.Tests;
 
@@ -42,13 +43,13 @@ public sealed partial class TypedCallsTests
     }
 
     [Fact]
-    public async Task An_update_keeps_the_content_type_and_restarts_the_ttl()
+    public async Task An_update_keeps_the_content_type()
     {
-        var stored = Holding("a") with { Metadata = [new("text/csv", "identity", Hour)] };
+        var stored = Holding("a") with { Metadata = [new("text/csv", "identity", null)] };
         Answer(stored, stored);
         await Texts.UpdateAsync("k", text => text + "b");
         await Texts.UpdateAsync("k", text => text + "b", new RequestSettings { ContentType = "text/x" });
-        var kept = new RequestSettings { ContentType = "text/csv", ContentEncoding = "identity" };
+        var kept = new RequestSettings(Ttl: TimeSpan.Zero) { ContentType = "text/csv", ContentEncoding = "identity", Expiry = ExpiryRule.Extend };
         Assert.Equal([kept, kept with { ContentType = "text/x" }], Script.Writes);
     }
 
@@ -62,11 +63,20 @@ public sealed partial class TypedCallsTests
     }
 
     [Fact]
-    public async Task An_update_in_the_last_second_does_not_prolong_the_value()
+    public async Task An_update_that_names_a_ttl_sets_it()
     {
-        Answer(Expiring(TimeSpan.FromMilliseconds(1)), Missing);
-        var updated = await Texts.UpdateKeepingTtlAsync("k", text => text + "b", new RequestSettings(Ttl: Hour));
-        Assert.Equal(("b", Hour), (updated.Value, Assert.Single(Script.Writes)!.Ttl));
+        Answer(Expiring(Hour));
+        await Texts.UpdateAsync("k", text => text + "b", new RequestSettings(Ttl: Hour / 2));
+        Assert.Equal((Hour / 2, ExpiryRule.Set), (Script.Writes[0]!.Ttl, Script.Writes[0]!.Expiry));
+    }
+
+    [Fact]
+    public async Task An_update_that_loses_each_try_fails_as_overloaded()
+    {
+        Answer(Missing, Missing);
+        for (var i = 0; i < 2; i++) Script.WriteFailures.Enqueue(new DynamoConditionException("the key has changed", default));
+        var error = await Assert.ThrowsAsync<DynamoOverloadedException>(() => Texts.UpdateAsync("k", _ => "b", maxTries: 2));
+        Assert.Equal((2, false), (Script.Writes.Count, error.MayHaveTakenEffect));
     }
 
     [Fact]

@@ -172,6 +172,54 @@ public sealed class UpdateOnceTests : IClassFixture<OneNode>, IAsyncLifetime
         Assert.Equal(9, (await items.GetAsync("eur")).Value!.Cents);
     }
 
+    [Theory]
+    [InlineData(true, Remembers - 1, false)]
+    [InlineData(true, Remembers, true)]
+    [InlineData(false, Remembers, true)]
+    public async Task A_call_that_lost_a_race_does_not_apply_an_id_that_was_forgotten_meanwhile(bool exists, int others, bool isUnknown)
+    {
+        if (exists) await BookAsync(Wallets, "open", 0);
+        Faults.Puts.Enqueue(async put =>
+        {
+            await BookAsync(Wallets, "credit", 10);
+            await BookOthersAsync(others);
+            return await put();
+        });
+
+        var error = await Record.ExceptionAsync(() => BookAsync(LossyWallets, "credit", 10));
+
+        Assert.Equal(isUnknown ? typeof(DynamoOutcomeUnknownException) : null, error?.GetType());
+        Assert.Equal(10 + others, await CentsAsync());
+    }
+
+    [Fact]
+    public async Task No_try_follows_a_lost_race_once_the_time_is_over()
+    {
+        Faults.Puts.Enqueue(_ => throw new DynamoConditionException("the key has changed", default));
+
+        var error = await Assert.ThrowsAsync<DynamoOverloadedException>(
+            () => LossyWallets.UpdateOnceAsync(_key, "a", Log, _ => true, _ => new Wallet(5), retryFor: TimeSpan.Zero));
+
+        Assert.False(error.MayHaveTakenEffect);
+        Assert.False((await Wallets.GetAsync(_key)).IsFound);
+    }
+
+    [Fact]
+    public async Task A_ttl_is_refused_unless_the_call_says_whether_to_keep_the_expiry()
+    {
+        await Wallets.PutIfAbsentAsync(_key, new Wallet(10), new(Ttl: TimeSpan.FromHours(1)));
+
+        await Assert.ThrowsAsync<ArgumentException>(() => TtlAfterAsync("a", keepsTtl: null));
+        Assert.NotNull(await TtlAfterAsync("b", keepsTtl: true));
+        Assert.Null(await TtlAfterAsync("c", keepsTtl: false));
+
+        async Task<TimeSpan?> TtlAfterAsync(string id, bool? keepsTtl)
+        {
+            await Wallets.UpdateOnceAsync(_key, id, Log, _ => true, w => w!, settings: new(Ttl: TimeSpan.Zero), keepsTtl: keepsTtl);
+            return (await _node.Client.GetAsync(new(_key, Bucket))).Metadata[0].Ttl;
+        }
+    }
+
     [Fact]
     public async Task An_ordinary_bucket_and_a_log_that_would_not_be_stored_are_refused()
     {

@@ -208,6 +208,17 @@ public sealed partial class DataCommandsTests(ThreeNodes nodes) : IClassFixture<
         Assert.Equal([after.Values[2]], (await GetAsync("chosen")).Values);
     }
 
+    [Fact]
+    public async Task The_chosen_sibling_keeps_its_expiry()
+    {
+        await nodes.Cli.RunOnAsync(["put token lasting --w 3", "put token brief --blind --ttl 1h --w 3"], "shell");
+        var (context, values) = await GetAsync("token");
+
+        await DoneAsync("resolve", "token", $"{Array.IndexOf(values, "brief") + 1}", "--context", context);
+
+        Assert.Matches(@"""ttlMs"":3\d{6}\b", await DoneAsync("get", "token", "--json"));
+    }
+
     private async Task<(string Context, string[] Values)> GetAsync(string key)
     {
         using var got = JsonDocument.Parse((await nodes.Cli.RunAsync("get", key, "--json")).Output);

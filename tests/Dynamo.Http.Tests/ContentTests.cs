@@ -96,6 +96,35 @@ public sealed class ContentTests(HttpNode node) : IClassFixture<HttpNode>
         Assert.Matches(@"^3\d{6}$", Header(await node.GetAsync("/buckets/b/counters/ttl"), "X-Dynamo-TTL-Ms"));
     }
 
+    [Theory]
+    [InlineData("?update=true", @"^3\d{6}$")]
+    [InlineData("?update=true&ttl=10m", @"^[56]\d{5}$")]
+    [InlineData("", "^$")]
+    public async Task Only_a_put_that_is_an_update_and_names_no_TTL_keeps_the_expiry(string query, string ttlMs)
+    {
+        var first = await node.PutAsync($"{_path}?update=true&ttl=1h", "a", ("If-None-Match", "*"));
+        Assert.Equal(200, (await node.PutAsync(_path + query, "b", ("If-Match", $"\"{first.Context}\""))).Status);
+        Assert.Matches(ttlMs, Header(await node.GetAsync(_path), "X-Dynamo-TTL-Ms"));
+        HttpNode.AssertProblem(await node.PutAsync($"{_path}?update=true", "c"), 400, "update needs If-Match");
+    }
+
+    [Fact]
+    public async Task Each_delete_of_a_set_beside_a_busy_writer_removes_the_old_elements()
+    {
+        for (var round = 0; round < 20; round++)
+        {
+            var (set, key) = ($"/buckets/b/sets/busy-{round}", $"/buckets/b/keys/busy-{round}");
+            await node.PostAsync(set, """{"add":["old"]}""");
+            var delete = node.SendAsync("DELETE", key, null);
+            await Task.WhenAll(Enumerable.Range(0, 4).Select(async _ =>
+            {
+                while (!delete.IsCompleted) await node.PostAsync(set, """{"add":["new"]}""");
+            }));
+            Assert.Equal(200, (await delete).Status);
+            Assert.DoesNotContain("\"old\"", (await node.GetAsync(set)).Text);
+        }
+    }
+
     [Fact]
     public async Task The_document_has_its_own_ETag_and_caches_must_revalidate()
     {

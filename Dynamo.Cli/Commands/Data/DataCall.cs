@@ -17,7 +17,8 @@ internal static class DataCall
     {
         var key = new KeyOptions(isWrite: true, isDataType: true);
         var ttl = CommandLine.Ttl(
-            "How long the value lives: a number with ms, s, m, h or d, or never. Default: as the bucket says.");
+            "How long the value lives: a number with ms, s, m, h or d, or never. "
+            + "Default: the later of its present expiry and the bucket's TTL.");
         var keepTtl = CommandLine.Flag("--keep-ttl", "An existing value keeps its expiry; --ttl applies to a new one.");
         command.Options.Add(ttl);
         command.Options.Add(keepTtl);

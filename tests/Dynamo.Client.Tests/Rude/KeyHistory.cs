@@ -75,6 +75,12 @@ internal enum Rule
 
     /// <summary>A bad call is refused, and every other call succeeds.</summary>
     FailsAlone,
+
+    /// <summary>An update that names no TTL neither removes an expiry nor shortens a life.</summary>
+    KeptExpiry,
+
+    /// <summary>Each call of a burst on one key takes effect in its turn, or fails as transient without effect.</summary>
+    BurstsInTurn,
 }
 
 internal sealed record Finding(Rule Rule, string What);

@@ -17,6 +17,10 @@ namespace Dynamo.Client.Tests.Rude;
 internal sealed class RudeCaller(IDynamoClient client, int seed)
 {
     public const string Bucket = "rude";
+
+    /// <summary>This bucket and the linearizable one have <see cref="ExpiringKeys.BucketTtl"/>.</summary>
+    public const string ExpiringBucket = "expiring";
+    public const string LinearizableBucket = "linearizable";
     public const string Index = "term";
     private const int Rounds = 6;
     private const int ScenesPerRound = 10;
@@ -64,6 +68,15 @@ internal sealed class RudeCaller(IDynamoClient client, int seed)
             foreach (var key in scene.Keys) findings.AddRange(key.Judge(await HeldAsync(reader, scene, key)));
         }
         return findings;
+    }
+
+    public Task<List<Finding>> UpdateExpiringKeysAsync(IDynamoClient reader) =>
+        new ExpiringKeys(client, _random, _run).RunAsync(reader);
+
+    public async Task<List<Finding>> CrowdOneKeyAsync(IDynamoClient reader)
+    {
+        var burst = new KeyBurst(client, _run);
+        return [.. await burst.WriteAsync(reader), .. await burst.UpdateAsync(reader)];
     }
 
     private Scene NewScene()

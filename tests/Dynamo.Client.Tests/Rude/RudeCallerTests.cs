@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Reflection;
+using Dynamo.Client.Admin;
 using Dynamo.Testing;
 
 namespace Dynamo.Client.Tests.Rude;
@@ -28,11 +29,19 @@ public sealed class RudeCallerTests(RudeCallerTests.Nodes nodes) : IClassFixture
     [InlineData(typeof(KeepsBuffers), "OwnBytes")]
     [InlineData(typeof(TakesNoTurns), "CallOrder")]
     [InlineData(typeof(FailsNeighbours), "FailsAlone")]
+    [InlineData(typeof(RestartsTtls), "KeptExpiry")]
+    [InlineData(typeof(StartsOutOfTurn), "BurstsInTurn")]
     public async Task Each_rule_catches_its_mutation(Type mutation, string rule)
     {
         var broken = DispatchProxy.Create(typeof(IDynamoClient), mutation);
         ((Mutation)broken).Client = nodes.Client;
-        var findings = await new RudeCaller((IDynamoClient)broken, seed: 1).RunAsync(nodes.Client);
+        var caller = new RudeCaller((IDynamoClient)broken, seed: 1);
+        var findings = await (Enum.Parse<Rule>(rule) switch
+        {
+            Rule.KeptExpiry => caller.UpdateExpiringKeysAsync(nodes.Reader),
+            Rule.BurstsInTurn => caller.CrowdOneKeyAsync(nodes.Reader),
+            _ => caller.RunAsync(nodes.Reader),
+        });
         Assert.Contains(rule, findings.Select(finding => finding.Rule.ToString()));
     }
 
@@ -53,7 +62,9 @@ public sealed class RudeCallerTests(RudeCallerTests.Nodes nodes) : IClassFixture
         foreach (var (index, seed) in seeds.Index())
         {
             var caller = new RudeCaller(nodes.Client, seed);
-            var findings = await caller.RunAsync(nodes.Client, hasBurst: index == 0);
+            var findings = await caller.RunAsync(nodes.Reader, hasBurst: index == 0);
+            findings.AddRange(await caller.UpdateExpiringKeysAsync(nodes.Reader));
+            if (index == 0) findings.AddRange(await caller.CrowdOneKeyAsync(nodes.Reader));
             var kinds = findings.GroupBy(finding => finding.Rule).Select(kind => $"{kind.Key} x {kind.Count()}: {kind.First().What}");
             Assert.True(findings.Count == 0, $"DYNAMO_SEED={seed}\n{string.Join('\n', kinds)}");
             called.UnionWith(caller.Called);
@@ -67,15 +78,29 @@ public sealed class RudeCallerTests(RudeCallerTests.Nodes nodes) : IClassFixture
 
         public DynamoClient Client { get; private set; } = null!;
 
+        public DynamoClient Reader { get; private set; } = null!;
+
         public async Task InitializeAsync()
         {
             _cluster = await TestCluster.StartAsync(3);
             await _cluster.DeclareIndexAsync(RudeCaller.Bucket, RudeCaller.Index, new("term"));
+            await MakeBucketsAsync();
             Client = await _cluster.ConnectAsync();
+            Reader = await _cluster.ConnectAsync();
             await Indexes.DynamoIndexes.DeclaredIndex(Client, RudeCaller.Bucket, RudeCaller.Index).FindPageAsync("built");
         }
 
         public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+
+        private async Task MakeBucketsAsync()
+        {
+            await using var admin = DynamoAdmin.Open();
+            var (node, timeout) = (_cluster.AddressOf(_cluster.Nodes[0]), TimeSpan.FromMinutes(1));
+            var ttlMs = (long)ExpiringKeys.BucketTtl.TotalMilliseconds;
+            foreach (var bucket in new[] { RudeCaller.ExpiringBucket, RudeCaller.LinearizableBucket })
+                await admin.ChangeBucketAsync(node, bucket, options => options with { TtlMs = ttlMs }, timeout);
+            await admin.SetLinearizableAsync(node, RudeCaller.LinearizableBucket, isLinearizable: true, timeout);
+        }
     }
 
     public class Mutation : DispatchProxy
@@ -108,6 +133,31 @@ public sealed class RudeCallerTests(RudeCallerTests.Nodes nodes) : IClassFixture
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
             targetMethod!.Name == nameof(Client.OverwriteAsync) && args is [DynamoKey key, ReadOnlyMemory<byte> value, ..]
                 ? Client.PutAsync(key, value, DynamoContext.None) : base.Invoke(targetMethod, args);
+    }
+
+    /// <summary>The put of an update takes the bucket's TTL.</summary>
+    public class RestartsTtls : Mutation
+    {
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            if (targetMethod!.Name == nameof(Client.PutIfUnchangedAsync)) args![3] = null;
+            return base.Invoke(targetMethod, args);
+        }
+    }
+
+    /// <summary>An overwrite that does not get its turn is sent all the same, with the context of before the burst.</summary>
+    public class StartsOutOfTurn : Mutation
+    {
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            targetMethod!.Name == nameof(Client.OverwriteAsync)
+            && args is [DynamoKey key, ReadOnlyMemory<byte> value, RequestSettings { Timeout: not null } settings, ..]
+                ? OverwriteAsync(key, value, settings) : base.Invoke(targetMethod, args);
+
+        private async Task<PutResult> OverwriteAsync(DynamoKey key, ReadOnlyMemory<byte> value, RequestSettings settings)
+        {
+            var put = await Client.TryOverwriteAsync(key, value, settings);
+            return put.Value ?? await Client.PutAsync(key, value, DynamoContext.None);
+        }
     }
 
     /// <summary>Loses the put after one that no message holds.</summary>

@@ -1,0 +1,54 @@
+using Dynamo.Client.Typed;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Versioning;
+using Dynamo.Protocol;
+
+namespace Dynamo.Client;
+
+// What a write's settings ask of its coordinator.
+public sealed partial class DynamoClient
+{
+    private static readonly PutTerms IfAbsent = new(PutCondition.IfAbsent);
+    private static readonly PutTerms IfUnchanged = new(PutCondition.IfContext);
+    private static readonly PutTerms OfDataRemoval = new() { RemovesData = true };
+
+    /// <summary>As far as this client has heard. Zero: the bucket has no TTL.</summary>
+    internal TimeSpan TtlOf(string bucket) => Site?.Directory is { } directory
+        ? TimeSpan.FromMilliseconds(directory.State.OptionsOf(bucket, directory.Defaults).TtlMs)
+        : TimeSpan.Zero;
+
+    private static long Checked(TimeSpan ttl)
+    {
+        // Zero means never, so a part of a millisecond must not become zero.
+        var ms = (long)(ttl > TimeSpan.Zero ? Math.Ceiling(ttl.TotalMilliseconds) : Math.Floor(ttl.TotalMilliseconds));
+        return BucketOptions.ValidateTtl(ms) is { } bad ? throw DynamoBadRequestException.Of(bad) : ms;
+    }
+
+    // Below feature level 0.15.0, only a condition keeps an update from saving the old value.
+    private PutTerms? TermsOfDelete(RequestSettings asked, PutTerms? terms)
+    {
+        if (!asked.RemovesData || terms is not null) return terms;
+        return Level >= FeatureLevel.V0150 ? OfDataRemoval : IfUnchanged;
+    }
+
+    private PutTerms? TermsOfPut(DynamoKey key, RequestSettings asked, PutTerms? terms)
+    {
+        if (asked.Ttl is not { } ttl) return terms;
+        terms ??= new PutTerms();
+        if (asked.Expiry == ExpiryRule.Set) return terms with { TtlMs = Checked(ttl) };
+        if (Level >= FeatureLevel.V0150) return terms with { Expiry = asked.Expiry };
+        return terms with { TtlMs = ChooseTtlMs(key, asked.Expiry, ttl) };
+    }
+
+    // Below feature level 0.15.0, the client applies the rule. It cannot name a TTL under a second, and rounding up
+    // would keep a busy key alive for ever. So in a value's last second, the update waits for the expiry.
+    private long ChooseTtlMs(DynamoKey key, ExpiryRule rule, TimeSpan remaining)
+    {
+        var bucketTtl = TtlOf(key.Bucket);
+        var isRenewed = rule == ExpiryRule.Extend && bucketTtl > TimeSpan.Zero;
+        if (remaining == KeptMetadata.MinTtl && !isRenewed)
+            throw new DynamoConditionException("the value is about to expire", DynamoContext.None) { RetryAfter = remaining };
+        return rule.Choose((long)remaining.TotalMilliseconds, (long)bucketTtl.TotalMilliseconds);
+    }
+}
