@@ -9,9 +9,9 @@ const ACCEPT = 'application/vnd.dynamo.key+json, application/json;q=0.9';
 const siblingsOf = document => (document.values ?? []).map(value => JSON.parse(value)).concat(document.data ?? []);
 
 export class DynamoError extends Error {
-  constructor({ status, code, detail, mayHaveTakenEffect = status >= 500 }) {
+  constructor({ status, code, field, detail, mayHaveTakenEffect = status >= 500 }) {
     super(detail);
-    Object.assign(this, { status, code, mayHaveTakenEffect });
+    Object.assign(this, { status, code, field, mayHaveTakenEffect });
   }
 }
 
@@ -24,7 +24,7 @@ export class Bucket {
 
   /** Returns the key's siblings: none, one, or several after concurrent writes. */
   async get(key, options) {
-    return (await this.#read(key, options)).siblings;
+    return siblingsOf((await this.#read(key, options)).document);
   }
 
   async put(key, value, options) {
@@ -39,11 +39,12 @@ export class Bucket {
   async update(key, change, options = {}) {
     const readOptions = Object.fromEntries(Object.entries(options).filter(([name]) => READ_OPTIONS.includes(name)));
     for (let attempt = 1; ; attempt++) {
-      const { siblings, etag } = await this.#read(key, { ...readOptions, 'allow-stale': false });
+      const { document, etag } = await this.#read(key, { ...readOptions, 'allow-stale': false });
+      const siblings = siblingsOf(document);
       const headers = siblings.length > 0 ? { 'If-Match': etag } : { 'If-None-Match': '*' };
       const value = await change(siblings);
       try {
-        await this.#send('PUT', ['keys', key], options, { body: JSON.stringify(value), headers });
+        await this.#putUpdate(key, document, options, { body: JSON.stringify(value), headers });
         return value;
       } catch (error) {
         if (error.status !== 412 || attempt === UPDATE_ATTEMPTS) throw error;
@@ -123,7 +124,19 @@ export class Bucket {
 
   async #read(key, options) {
     const { response, text } = await this.#send('GET', ['keys', key], options, { allowed: [300, 404] });
-    return { siblings: siblingsOf(JSON.parse(text)), etag: response.headers.get('ETag') };
+    return { document: JSON.parse(text), etag: response.headers.get('ETag') };
+  }
+
+  async #putUpdate(key, document, options, request) {
+    try {
+      await this.#send('PUT', ['keys', key], { update: true, ...options }, request);
+    } catch (error) {
+      if (error.field !== 'update') throw error;
+      // A node before 0.15.0 does not know the parameter, and gets the remaining TTL.
+      const ttls = (document.metadata ?? []).map(metadata => metadata.ttlMs);
+      const kept = ttls.length > 0 && { ttl: ttls.every(Boolean) ? `${Math.max(1000, ...ttls)}ms` : 'never' };
+      await this.#send('PUT', ['keys', key], { ...kept, ...options }, request);
+    }
   }
 
   /** Tries each node in turn, but never repeats a write that may have taken effect. */

@@ -18,7 +18,7 @@ ACCEPT = "application/vnd.dynamo.key+json, application/json;q=0.9"
 class DynamoError(Exception):
     def __init__(self, problem):
         super().__init__(problem.get("detail"))
-        self.status, self.code = problem["status"], problem.get("code")
+        self.status, self.code, self.field = problem["status"], problem.get("code"), problem.get("field")
         self.may_have_taken_effect = problem.get("mayHaveTakenEffect", self.status >= 500)
 
 
@@ -30,7 +30,7 @@ class Bucket:
 
     def get(self, key, **options):
         """Returns the key's siblings: none, one, or several after concurrent writes."""
-        return self._read(key, options)[0]
+        return _siblings(self._read(key, options)[0])
 
     def put(self, key, value, **options):
         self._send("PUT", ["keys", key], {"overwrite": True, **options}, json.dumps(value)).close()
@@ -42,11 +42,12 @@ class Bucket:
         """Stores and returns change(siblings). Starts again if another writer was first."""
         read_options = {name: options[name] for name in READ_OPTIONS if name in options}
         for attempt in range(1, UPDATE_ATTEMPTS + 1):
-            siblings, etag = self._read(key, {**read_options, "allow-stale": False})
+            document, etag = self._read(key, {**read_options, "allow-stale": False})
+            siblings = _siblings(document)
             condition = {"If-Match": etag} if siblings else {"If-None-Match": "*"}
             value = change(siblings)
             try:
-                self._send("PUT", ["keys", key], options, json.dumps(value), condition).close()
+                self._put_update(key, document, options, json.dumps(value), condition)
                 return value
             except DynamoError as error:
                 if error.status != 412 or attempt == UPDATE_ATTEMPTS:
@@ -103,7 +104,18 @@ class Bucket:
 
     def _read(self, key, options):
         with self._send("GET", ["keys", key], options, allowed=(300, 404)) as response:
-            return _siblings(json.load(response)), response.headers["ETag"]
+            return json.load(response), response.headers["ETag"]
+
+    def _put_update(self, key, document, options, body, condition):
+        try:
+            self._send("PUT", ["keys", key], {"update": True, **options}, body, condition).close()
+        except DynamoError as error:
+            if error.field != "update":
+                raise
+            # A node before 0.15.0 does not know the parameter, and gets the remaining TTL.
+            ttls = [metadata.get("ttlMs") for metadata in document.get("metadata", [])]
+            kept = {"ttl": f"{max(1000, *ttls)}ms" if all(ttls) else "never"} if ttls else {}
+            self._send("PUT", ["keys", key], {**kept, **options}, body, condition).close()
 
     def _send(self, method, path, options, body=None, headers=None, allowed=()):
         """Tries each node in turn, but never repeats a write that may have taken effect."""
