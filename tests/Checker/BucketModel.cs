@@ -74,6 +74,15 @@ internal sealed class BucketModel(History history, string bucket)
         return primaries + Quorums(put.Site, 0, put.End).Append(put.Quorum).Min(quorum => quorum.W) > n;
     }
 
+    /// <summary>One store has decided both writes.</summary>
+    /// <remarks>A fallback forgets a write once it has handed it off, and so does a store that loses data or its partition.</remarks>
+    public bool HaveOneJudge(Operation one, Operation other)
+    {
+        var (start, end) = (Math.Min(one.Start, other.Start), Math.Max(one.End, other.End));
+        return one.CheckedBy is not null && one.CheckedBy == other.CheckedBy && one.Site == other.Site
+            && !history.Losses.Exists(at => start <= at && at <= end) && !MeetsRingChange(start, end);
+    }
+
     public bool MeetsRingChange(double from, double to) => _ringChanges.Any(change => change.Overlaps(from, to));
 
     // The put has waited for a replica's timeout, or a fault may have made a primary refuse it or look down.

@@ -133,6 +133,10 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
                 case Verb.Query:
                     await QueryAsync(o, o.Selection!, asked);
                     break;
+                case Verb.Remove when o.Key.IsTyped:
+                    if (await client.RemoveWithReceiptAsync(key, asked, default) is { } receipt) Note(o, receipt);
+                    else o.Ending = Ending.Denied;
+                    break;
                 case Verb.Remove:
                     (o.Ending, o.Primaries) = (await client.RemoveAsync(key, asked) ? Ending.Ok : Ending.Denied, quorum.PW);
                     break;
@@ -201,6 +205,9 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
         if (receipt.Condition is { By: var by, Answered: > 0 }
             && receipt.Took.Any(took => took.Node == by && took.FallbackFor is null))
             o.CheckedBy = by;
+        // The coordinator of an update or a removal stores it before any other node, and heads the receipt.
+        if (o is { Key.IsTyped: true, Verb: not Verb.Delete } && receipt.Took is [{ FallbackFor: null } first, ..])
+            o.CheckedBy = first.Node;
     }
 
     private Task<PutResult> WriteAsync(Operation o, DynamoKey key, RequestSettings asked)

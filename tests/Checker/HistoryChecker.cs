@@ -163,14 +163,9 @@ public sealed class HistoryChecker
         {
             if (Tally.Judges(Rule.OneWinner, rivals.Skip(1).Any())
                 && rivals.Where(write => write.IsOk).ToArray() is [var one, var other, ..]
-                && !Tally.Excuses(Rule.OneWinner, Excuse.SplitViews, one.Start < history.AgreedFrom && !HaveOneJudge(one, other)))
+                && !Tally.Excuses(Rule.OneWinner, Excuse.SplitViews, one.Start < history.AgreedFrom && !_bucket.HaveOneJudge(one, other)))
                 Report(Rule.OneWinner, other, $"so did {one}");
         }
-
-        // A fallback forgets a put once it has handed it off, and so does a store that loses data or its partition.
-        bool HaveOneJudge(Operation one, Operation other) => one.CheckedBy is not null && one.CheckedBy == other.CheckedBy
-            && Math.Max(one.End, other.End) is var end && !history.Losses.Exists(at => one.Start <= at && at <= end)
-            && !_bucket.MeetsRingChange(one.Start, end);
     }
 
     private void CheckRegister(History history, Operation[] operations)

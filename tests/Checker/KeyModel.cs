@@ -81,7 +81,7 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
         (KeyKind.Register, Verb.Update) => true,
         (_, Verb.Update) => false,
         (KeyKind.Set, Verb.Retract) => write.Saw.Contains(value.Number),
-        (_, Verb.Retract) => value.Start <= LatestEffect(write),
+        (_, Verb.Retract) or (>= KeyKind.Counter, Verb.Remove) => value.Start <= LatestEffect(write),
         (_, Verb.Overwrite or Verb.Remove or Verb.PutIfPresent or Verb.Drop) or (KeyKind.Flag or KeyKind.Register, _) =>
             value.Start <= write.End && !value.Follows(write),
         _ => write.Saw.Contains(value.Number),
@@ -103,9 +103,13 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
         _ => AncestorsOf(write).Contains(earlier.Number) || (write.Basis is { } get && bucket.MustSee(get, earlier)),
     };
 
-    // An update that is concurrent with a delete of the key keeps the whole value as its coordinator had it.
+    // An update that is concurrent with a delete of the key keeps the whole value as its coordinator had it. A delete
+    // that names no context is not concurrent with the updates of its own coordinator.
     private bool MayRevive(Operation removal, Operation value, Operation read) =>
         PossibleFor(read).Any(write => write.IsDelete) && PossibleFor(read).Any(update =>
             !update.IsDelete && update != value && update != removal && LatestEffect(update) >= value.Start
-            && (bucket.MayRepeat(update) || !(HasSeen(removal, update) || bucket.MustSee(update, removal))));
+            && (bucket.MayRepeat(update) || !AreOrdered(removal, update)));
+
+    private bool AreOrdered(Operation removal, Operation update) => HasSeen(removal, update) || bucket.MustSee(update, removal)
+        || (removal.Verb == Verb.Remove && !bucket.MayRepeat(removal) && bucket.HaveOneJudge(removal, update));
 }

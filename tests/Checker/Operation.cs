@@ -192,7 +192,10 @@ public sealed class Operation(Verb verb, Key key)
     /// <summary>When every member was seen to have a change of a bucket's quorum.</summary>
     public double KnownToAllAt { get; set; } = double.PositiveInfinity;
 
-    /// <summary>The primary that checked a condition; null: a fallback did, or the endpoint does not tell.</summary>
+    /// <summary>
+    /// The primary that checked a condition, or that coordinated the write of a data type; null: a fallback did, or the
+    /// endpoint does not tell.
+    /// </summary>
     public NodeId? CheckedBy { get; set; }
 
     public bool IsOk => Ending == Ending.Ok;

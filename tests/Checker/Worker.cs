@@ -112,7 +112,7 @@ public sealed class Worker(Workload workload, int number, Random steps)
         if (await GetAsync(key) is not { Shown.Count: > 0 } get || OneIn(2)) return;
         if (key.Kind is KeyKind.Set or KeyKind.Flag or KeyKind.Map && OneIn(2))
             await SendAsync(new Operation(Verb.Retract, key) { Saw = [get.Shown[^1]] });
-        else if (mayDelete) await SendAsync(WriteOf(Verb.Delete, key, get));
+        else if (mayDelete) await SendAsync(OneIn(2) ? WriteOf(Verb.Delete, key, get) : WriteOf(Verb.Remove, key));
     }
 
     private async Task KeepTtlAsync(Key key)

@@ -56,6 +56,8 @@ internal static class Courses
         ["RepairsKeepLaterEvents"] = new(Rule.TrueReplays, ProjectionCourses.Options, ProjectionCourses.RepairActor),
         ["UnreadableEventsPass"] = new(Rule.OneOrder, ProjectionCourses.Options, ProjectionCourses.MeetUnreadableEvent),
         ["BulkHidesDoubts"] = new(Rule.BulkOrder, Three, BulkCourse.RemoveBesidePausedNode),
+        ["RemovalsLeaveUpdates"] = new(Rule.UpdatesApplyOnce, Three, DataCourses.RemoveBesideBusyWriter),
+        ["UpdatesAlwaysResent"] = new(Rule.UpdatesApplyOnce, Three, DataCourses.IncrementAtPausedNode),
         ["OperationIdsUnseen"] = new(Rule.UpdatesApplyOnce, WalletCourse.Options, WalletCourse.DebitThroughFaults),
         ["CallersShareOneQueue"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodSharedClient),
         ["BucketsShareOneLimit"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodCoordinators),
