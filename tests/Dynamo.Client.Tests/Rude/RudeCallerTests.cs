@@ -145,19 +145,15 @@ public sealed class RudeCallerTests(RudeCallerTests.Nodes nodes) : IClassFixture
         }
     }
 
-    /// <summary>An overwrite that does not get its turn is sent all the same, with the context of before the burst.</summary>
+    /// <summary>Each remove of a burst starts before the overwrites, whatever the timing, and so finds nothing.</summary>
     public class StartsOutOfTurn : Mutation
     {
-        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
-            targetMethod!.Name == nameof(Client.OverwriteAsync)
-            && args is [DynamoKey key, ReadOnlyMemory<byte> value, RequestSettings { Timeout: not null } settings, ..]
-                ? OverwriteAsync(key, value, settings) : base.Invoke(targetMethod, args);
-
-        private async Task<PutResult> OverwriteAsync(DynamoKey key, ReadOnlyMemory<byte> value, RequestSettings settings)
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => (targetMethod!.Name, args) switch
         {
-            var put = await Client.TryOverwriteAsync(key, value, settings);
-            return put.Value ?? await Client.PutAsync(key, value, DynamoContext.None);
-        }
+            (nameof(Client.RemoveAsync), _) => Task.FromResult(false),
+            (nameof(Client.OverwriteAsync), [DynamoKey key, ReadOnlyMemory<byte> value, ..]) => Client.OverwriteAsync(key, value),
+            _ => base.Invoke(targetMethod, args),
+        };
     }
 
     /// <summary>Loses the put after one that no message holds.</summary>
