@@ -15,6 +15,7 @@ internal sealed class UpkeepActor(IStorageEngine engine, BackgroundPace pace, IA
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private bool _isCompacting;
+    private bool _isCompactionQueued;
     private long _compactions;
     private string _failure = "";
 
@@ -31,6 +32,7 @@ internal sealed class UpkeepActor(IStorageEngine engine, BackgroundPace pace, IA
                 break;
             case ItemsHeldQuery: Sender.Tell(new ItemsHeld(engine.HasItems)); break;
             case SetAsideOrder or SetAsideQuery: oldRecords.Forward(message); break;
+            case Compacted when _isCompactionQueued: Compact(); break;
             case Compacted done: (_isCompacting, _compactions, _failure) = (false, _compactions + 1, done.Failure); break;
             default: Unhandled(message); break;
         }
@@ -45,14 +47,19 @@ internal sealed class UpkeepActor(IStorageEngine engine, BackgroundPace pace, IA
         if (isRaised) Context.Parent.Tell(new MoveRateRaised());
         var state = new UpkeepState(
             engine.Disk.UsedBytes, pace.MoveRate, _isCompacting || asked.Compact, _compactions, _failure);
-        if (asked.Compact && !_isCompacting)
-        {
-            _isCompacting = true;
-            engine.CompactAsync().PipeTo(
-                Self, success: () => new Compacted(""), failure: e => new Compacted(e.GetBaseException().Message));
-        }
+        // A running compaction may miss what was deleted since it began.
+        if (asked.Compact && _isCompacting) _isCompactionQueued = true;
+        else if (asked.Compact) Compact();
         if (asked != new UpkeepRequest()) ChangeLog.Add(Context.System, _log, Sender, asked, state);
         return state;
+    }
+
+    private void Compact()
+    {
+        _isCompacting = true;
+        _isCompactionQueued = false;
+        engine.CompactAsync().PipeTo(
+            Self, success: () => new Compacted(""), failure: e => new Compacted(e.GetBaseException().Message));
     }
 
     private void Reply(Func<IWireMessage> answer)

@@ -15,7 +15,7 @@ public sealed partial class DynamoAdmin
     /// <param name="timeout">Of each poll. The compaction may take much longer.</param>
     /// <param name="cancellation">Ends the wait, and not the compaction.</param>
     /// <returns>The size of the store's files in bytes.</returns>
-    /// <exception cref="DynamoUnavailableException">The node did not answer, or the compaction failed.</exception>
+    /// <exception cref="DynamoUnavailableException">The node did not answer, or deleted values may remain.</exception>
     public async Task<(long Before, long After)> CompactAsync(
         MemberInfo node, TimeSpan timeout, CancellationToken cancellation = default)
     {

@@ -200,6 +200,7 @@ public interface IStorageEngine : IDisposable
     Task SyncAsync() => Task.CompletedTask;
 
     /// <summary>Returns the disk space of overwritten and deleted records. Reads and writes go on meanwhile.</summary>
+    /// <exception cref="StoreException">Bytes of those records may remain in the files.</exception>
     Task CompactAsync();
 
     /// <summary>The number of the last committed transaction; it survives a restart.</summary>

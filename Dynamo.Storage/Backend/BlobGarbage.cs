@@ -7,7 +7,7 @@ internal enum GarbageStep
     /// <summary>Compact the table files, which finds the garbage and moves no large record.</summary>
     Find,
 
-    /// <summary>Also move the live records out of the oldest blob files.</summary>
+    /// <summary>Also move the live records out of the oldest blob files. SQLite resumes a compaction that a reader stopped.</summary>
     Collect,
 }
 

@@ -107,7 +107,7 @@ internal interface IBackend : IRowReader
     {
     }
 
-    /// <summary>Removes the bytes of overwritten and deleted rows that <see cref="Compact"/> has left in the files.</summary>
+    /// <summary>As <see cref="Compact"/>, but also removes every byte of those rows from the files.</summary>
     /// <param name="spareBytes">The free disk space beyond the reserve.</param>
     /// <returns>Why such bytes may remain; null: none do.</returns>
     string? Scrub(long spareBytes) => null;

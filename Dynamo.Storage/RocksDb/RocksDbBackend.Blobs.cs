@@ -42,8 +42,8 @@ internal sealed unsafe partial class RocksDbBackend
 
     public void CollectGarbage(GarbageStep step, long spareBytes)
     {
-        if (step == GarbageStep.Collect) TryCollect(newest: long.MaxValue, spareBytes);
-        else CompactFamilies([Records]);
+        if (step == GarbageStep.Collect) TryCollect(newest: long.MaxValue, spareBytes, OldBottomFiles);
+        else CompactFamilies([Records], OldBottomFiles);
     }
 
     public IReadOnlyList<FilePatch> FindPatches()
@@ -53,12 +53,12 @@ internal sealed unsafe partial class RocksDbBackend
     }
 
     /// <returns>Whether the pass has removed a file.</returns>
-    private bool TryCollect(long newest, long spareBytes)
+    private bool TryCollect(long newest, long spareBytes, byte bottomFiles)
     {
         var blobs = ListBlobs();
         var count = blobs.FilesInPass(newest, _memory.CompactionBytes / 2, spareBytes);
         if (count == 0) return false;
-        CompactFamilies([Records], options =>
+        CompactFamilies([Records], bottomFiles, options =>
         {
             rocksdb_compactoptions_set_blob_garbage_collection_policy(options, ForceBlobCollection);
             var share = Math.Min(1, (count + 0.5) / blobs.Files.Count);

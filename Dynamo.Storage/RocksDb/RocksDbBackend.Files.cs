@@ -9,7 +9,8 @@ namespace Dynamo.Storage.RocksDb;
 // Table files: their compaction, the space that it needs, and the removal of a damaged file.
 internal sealed unsafe partial class RocksDbBackend
 {
-    private const byte ForceBottommostLevel = 3;
+    // RocksDB's kForce and kForceOptimized. The latter skips the bottom files that were written since the compaction began.
+    private const byte AllBottomFiles = 2, OldBottomFiles = 3;
 
     private volatile StoreException? _compactionError;
     private StoreException? _takenError;
@@ -36,11 +37,15 @@ internal sealed unsafe partial class RocksDbBackend
         }
     }
 
-    public void Compact(long spareBytes)
+    public void Compact(long spareBytes) => TryCompact(spareBytes, OldBottomFiles);
+
+    public string? Scrub(long spareBytes)
     {
-        CompactFamilies(_families);
-        var newest = ListBlobs().NewestWithGarbage;
-        while (TryCollect(newest, spareBytes)) continue;
+        // A snapshot that is taken later cannot see what was deleted before.
+        var hasSnapshot = Property(Records, "num-snapshots") > 0;
+        var isCollected = TryCompact(spareBytes, hasSnapshot ? OldBottomFiles : AllBottomFiles);
+        if (hasSnapshot) return StoreErrors.BackupRuns;
+        return isCollected ? null : "a blob file with deleted values is still in use, so compact again";
     }
 
     public void Interrupt()
@@ -111,10 +116,19 @@ internal sealed unsafe partial class RocksDbBackend
         Check(error);
     }
 
-    private void CompactFamilies(nint[] families, Action<nint>? configure = null)
+    /// <returns>False: a blob file in which the compaction found garbage remains.</returns>
+    private bool TryCompact(long spareBytes, byte bottomFiles)
+    {
+        CompactFamilies(_families, bottomFiles);
+        var newest = ListBlobs().NewestWithGarbage;
+        while (TryCollect(newest, spareBytes, bottomFiles)) continue;
+        return ListBlobs().Files.All(file => file.Number > newest);
+    }
+
+    private void CompactFamilies(nint[] families, byte bottomFiles, Action<nint>? configure = null)
     {
         var (options, before) = (rocksdb_compactoptions_create(), _compactionError);
-        rocksdb_compactoptions_set_bottommost_level_compaction(options, ForceBottommostLevel);
+        rocksdb_compactoptions_set_bottommost_level_compaction(options, bottomFiles);
         rocksdb_compactoptions_set_allow_write_stall(options, 1);
         configure?.Invoke(options);
         foreach (var family in families) rocksdb_compact_range_cf_opt(_db, family, options, 0, 0, 0, 0);

@@ -19,7 +19,10 @@ internal sealed class SqliteBackend : IBackend
     private readonly Session _writer;
     private readonly TableRewrite _rewrite;
     private readonly ConcurrentBag<Session> _readers = [];
+    private readonly bool _isWritable;
     private volatile StoreException? _checkpointError;
+    private volatile bool _hasUnfinishedCompaction;
+    private int _snapshots;
 
     public SqliteBackend(string folder, OpenMode mode)
     {
@@ -37,9 +40,13 @@ internal sealed class SqliteBackend : IBackend
             CREATE TABLE IF NOT EXISTS store {TableRewrite.Columns};
             """);
         _rewrite = new TableRewrite(_writer.Connection, _writing, _interrupted);
+        _isWritable = !isReadOnly;
+        _hasUnfinishedCompaction = _isWritable && _rewrite.HasSpareTable();
     }
 
     public (long NeededBytes, long TemporaryBytes) WorkSpace => (3 * CheckpointBytes, 0);
+
+    private long LogBytes => new FileInfo($"{_file}-wal") is { Exists: true } log ? log.Length : 0;
 
     public byte[]? Get(Table table, byte[] key)
     {
@@ -64,41 +71,41 @@ internal sealed class SqliteBackend : IBackend
     {
         var session = new Session(_file, _isSalvage, setUp: null);
         session.Connection.Execute("BEGIN; SELECT 1 FROM sqlite_master");
+        Interlocked.Increment(ref _snapshots);
+        session.Closed = () => Interlocked.Decrement(ref _snapshots);
         return session;
     }
 
     public void Compact(long spareBytes)
     {
-        _rewrite.DropSpareTable();
-        // In steps of 4 MiB, so that commits get their turns.
-        while (!_interrupted.IsSet)
-        {
-            lock (_writing)
-            {
-                _writer.Connection.Execute("PRAGMA incremental_vacuum(256); PRAGMA wal_checkpoint(PASSIVE)");
-                if (!_writer.HasFreePages) return;
-            }
-        }
+        // A compaction that throws is not resumed.
+        _hasUnfinishedCompaction = false;
+        _hasUnfinishedCompaction = !TryCompact();
     }
 
     public string? Scrub(long spareBytes)
     {
-        var bytes = new FileInfo(_file).Length;
-        if (spareBytes < bytes) return $"a rewrite of {FileName} needs {(bytes >> 20) + 1} MiB of free space beyond dynamo.storage.reserve";
         // Freed pages are zeroed, and those that are free already are cut off, so that the copy reuses no old bytes.
         lock (_writing) _writer.Connection.Execute("PRAGMA secure_delete = ON");
         try
         {
-            Compact(spareBytes);
-            var isReplaced = _rewrite.TryReplaceTable();
-            Compact(spareBytes);
-            return isReplaced && _rewrite.TryEmptyLog() ? null : "a backup or another long read was running";
+            return Rewrite(spareBytes);
         }
         finally
         {
             lock (_writing) _writer.Connection.Execute("PRAGMA secure_delete = OFF");
         }
     }
+
+    public BlobGarbage CheckGarbage(long replacedBytes, long spareBytes)
+    {
+        if (!_isWritable || Volatile.Read(ref _snapshots) > 0) return default;
+        // Only commits shrink the log otherwise, and a full disk refuses them.
+        var isDue = _hasUnfinishedCompaction || LogBytes > Math.Max(2 * CheckpointBytes, spareBytes);
+        return isDue ? new(Bytes: 0, GarbageStep.Collect, Backlog: 0) : default;
+    }
+
+    public void CollectGarbage(GarbageStep step, long spareBytes) => Compact(spareBytes);
 
     public void Interrupt() => _interrupted.Set();
 
@@ -111,12 +118,50 @@ internal sealed class SqliteBackend : IBackend
         _interrupted.Dispose();
     }
 
+    /// <returns>False: a reader holds the write-ahead log, which would grow by every page that is freed or moved.</returns>
+    private bool TryCompact()
+    {
+        if (!_rewrite.TryDropSpareTable(TryBoundLog)) return false;
+        // In steps of 4 MiB, so that commits get their turns.
+        while (!_interrupted.IsSet && TryBoundLog())
+        {
+            lock (_writing)
+            {
+                _writer.Connection.Execute("PRAGMA incremental_vacuum(256); PRAGMA wal_checkpoint(PASSIVE)");
+                if (!_writer.HasFreePages) return true;
+            }
+        }
+        return false;
+    }
+
+    private bool TryBoundLog()
+    {
+        lock (_writing) _writer.Connection.Execute("PRAGMA wal_checkpoint(PASSIVE)");
+        return LogBytes <= CheckpointBytes || _rewrite.TryEmptyLog();
+    }
+
+    private string? Rewrite(long spareBytes)
+    {
+        var before = new FileInfo(_file).Length;
+        if (!TryCompact()) return Postpone();
+        var bytes = new FileInfo(_file).Length;
+        var freed = Math.Max(0, before - bytes);
+        if (spareBytes < bytes - freed)
+            return $"a rewrite of {FileName} needs {(bytes >> 20) + 1} MiB of free space beyond dynamo.storage.reserve";
+        return _rewrite.TryReplaceTable() && TryCompact() && _rewrite.TryEmptyLog() ? null : Postpone();
+
+        string Postpone()
+        {
+            _hasUnfinishedCompaction = true;
+            return _interrupted.IsSet ? "the store was closed" : StoreErrors.BackupRuns;
+        }
+    }
+
     private void CheckpointIfDue()
     {
         try
         {
-            if (new FileInfo($"{_file}-wal") is { Exists: true, Length: > CheckpointBytes })
-                _writer.Connection.Execute("PRAGMA wal_checkpoint(PASSIVE)");
+            if (LogBytes > CheckpointBytes) _writer.Connection.Execute("PRAGMA wal_checkpoint(PASSIVE)");
         }
         catch (StoreException e)
         {
@@ -174,6 +219,9 @@ internal sealed class SqliteBackend : IBackend
 
         public Connection Connection { get; }
 
+        /// <summary>Called once, when the session is disposed.</summary>
+        public Action? Closed { get; set; }
+
         public bool HasFreePages => _freePages.HasRow();
 
         public byte[]? Get(Table table, byte[] key)
@@ -221,6 +269,11 @@ internal sealed class SqliteBackend : IBackend
             Connection.Execute("COMMIT");
         }
 
-        public void Dispose() => Connection.Dispose();
+        public void Dispose()
+        {
+            Connection.Dispose();
+            Closed?.Invoke();
+            Closed = null;
+        }
     }
 }

@@ -42,21 +42,24 @@ internal sealed class TableRewrite(Connection writer, Lock writing, ManualResetE
         }
     }
 
-    /// <summary>Drops the spare table, also one that an interrupted rewrite has left.</summary>
-    public void DropSpareTable()
+    public bool HasSpareTable()
     {
         lock (writing)
         {
             using var find = writer.Prepare("SELECT 1 FROM sqlite_master WHERE name = 'spare'");
-            if (!find.HasRow()) return;
+            return find.HasRow();
         }
+    }
+
+    /// <summary>Drops the spare table, also one that an interrupted rewrite has left.</summary>
+    /// <param name="tryEndStep">False leaves the rest of the table.</param>
+    public bool TryDropSpareTable(Func<bool> tryEndStep)
+    {
+        if (!HasSpareTable()) return true;
         Execute(DropTriggers);
-        TryInSteps("spare", "DELETE FROM spare", () =>
-        {
-            Execute("PRAGMA wal_checkpoint(PASSIVE)");
-            return true;
-        });
+        if (!TryInSteps("spare", "DELETE FROM spare", tryEndStep)) return false;
         Execute("DROP TABLE spare");
+        return true;
     }
 
     /// <summary>Truncates the write-ahead log, which has former versions of pages.</summary>

@@ -48,22 +48,29 @@ internal sealed class Compactor(IBackend backend, GroupCommit writer, Action<str
             var garbage = backend.CheckGarbage(state.ReplacedBytes - _found, SpareBytes);
             GarbageBytes = garbage.Bytes;
             if (!_running.IsCompleted) return;
-            if (state.FreedBytes - _attempted >= threshold) _ = CompactAsync(scrubs: false);
+            if (state.FreedBytes - _attempted >= threshold) _ = CompactAsync(() => backend.Compact(SpareBytes));
             else if (garbage.Step != GarbageStep.None)
                 _ = RunInTurnAsync(() => backend.CollectGarbage(garbage.Step, SpareBytes));
         }
     }
 
-    /// <summary>Compacts after the running compaction, if there is one.</summary>
-    /// <param name="scrubs">Also removes every byte of the deleted values, as an operator's command does.</param>
-    public Task CompactAsync(bool scrubs) => RunInTurnAsync(() =>
+    /// <summary>Compacts after the running compaction, if there is one, and removes every byte of the deleted values.</summary>
+    /// <exception cref="StoreException">Such bytes may remain; the message says why.</exception>
+    public async Task ScrubAsync()
+    {
+        string? reason = null;
+        await CompactAsync(() => reason = backend.Scrub(SpareBytes)).ConfigureAwait(false);
+        if (reason is null) return;
+        log($"the compaction may have left deleted values in the files: {reason}");
+        throw new StoreException($"deleted values may remain in the files: {reason}");
+    }
+
+    private Task CompactAsync(Action compact) => RunInTurnAsync(() =>
     {
         long freed;
         lock (_lock) freed = _attempted = writer.State.FreedBytes;
-        backend.Compact(SpareBytes);
+        compact();
         writer.Queue.Add(new CommitJob([]) { Exclusive = transaction => transaction.State.CompactedBytes = freed });
-        if (scrubs && backend.Scrub(SpareBytes) is { } reason)
-            log($"the compaction may have left deleted values in the files: {reason}");
     });
 
     private Task RunInTurnAsync(Action compact)

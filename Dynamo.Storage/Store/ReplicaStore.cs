@@ -244,7 +244,7 @@ public class ReplicaStore : IStorageEngine
         if (level >= FeatureLevel.V090) _backend.EnableBlobFiles();
     }
 
-    public Task CompactAsync() => _options.IsDurable ? _compactor.CompactAsync(scrubs: true) : Task.CompletedTask;
+    public Task CompactAsync() => _options.IsDurable ? _compactor.ScrubAsync() : Task.CompletedTask;
 
     // ---- hash trees
 

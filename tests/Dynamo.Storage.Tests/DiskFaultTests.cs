@@ -64,7 +64,9 @@ public abstract class DiskFaultTests(string engineName, bool usesBlobs = false) 
 
         await store.StoreAsync(
             [.. puts.Take(puts.Count / 3).Select(put => new Mint(put.Key, Given.Delete(put.Versions.Clock), ConflictMode.Siblings))]);
-        await store.CompactAsync();
+        // SQLite returns the space, but has no room for the copy that would erase the values.
+        if (_folder.Engine == "sqlite") await Assert.ThrowsAsync<StoreException>(store.CompactAsync);
+        else await store.CompactAsync();
         Await(() => store.Space.Refusal is null);
         await store.StoreAsync([Put(puts.Count, 100_000)]);
         Assert.Equal(id, store.Store);

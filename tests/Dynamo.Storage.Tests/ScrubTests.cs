@@ -98,8 +98,8 @@ public sealed class ScrubTests : IDisposable
             connection.Execute($"CREATE TABLE spare {TableRewrite.Columns}");
             connection.Execute($"INSERT INTO spare VALUES (0, x'01', x'{Convert.ToHexString(Marker)}')");
         }
-        using var store = _folder.Open();
         Assert.NotEmpty(FilesWithMarker());
+        using var store = _folder.Open();
 
         await store.CompactAsync();
 
@@ -107,16 +107,58 @@ public sealed class ScrubTests : IDisposable
     }
 
     [Fact]
+    public Task A_compaction_of_rocksdb_fails_during_a_backup() => FailsDuringBackupAsync("rocksdb");
+
+    [Fact]
     [Trait("Level", "Soak")]
-    public async Task Sqlite_says_that_a_backup_keeps_former_values()
+    public Task A_compaction_of_sqlite_fails_during_a_backup() => FailsDuringBackupAsync("sqlite");
+
+    [Fact]
+    [Trait("Level", "Soak")]
+    public void Sqlite_stops_dropping_a_copy_while_a_backup_holds_the_log_and_resumes_afterwards()
     {
+        const int copyMiB = 100;
+        var file = Path.Combine(Directory.CreateDirectory(_folder.Data).FullName, SqliteBackend.FileName);
+        new SqliteBackend(_folder.Data, OpenMode.Writable).Dispose();
+        using (var connection = Connection.Open(file, mayCreate: false))
+        {
+            connection.Execute($"CREATE TABLE spare {TableRewrite.Columns}");
+            for (var i = 0; i < copyMiB; i++) connection.Execute($"INSERT INTO spare VALUES ({i}, x'01', randomblob(1 << 20))");
+            Assert.True(connection.TryTruncateLog());
+        }
+        using var backend = new SqliteBackend(_folder.Data, OpenMode.Writable);
+
+        using (backend.Snapshot())
+        {
+            Assert.Equal(StoreErrors.BackupRuns, backend.Scrub(long.MaxValue));
+            Assert.InRange(new FileInfo($"{file}-wal").Length, 0, backend.WorkSpace.NeededBytes);
+            Assert.Equal(GarbageStep.None, DueStep());
+        }
+        Assert.Equal(GarbageStep.Collect, DueStep());
+        backend.CollectGarbage(GarbageStep.Collect, long.MaxValue);
+
+        Assert.InRange(new FileInfo(file).Length, 0, 1 << 20);
+        Assert.Equal(GarbageStep.None, DueStep());
+
+        GarbageStep DueStep() => backend.CheckGarbage(replacedBytes: 0, long.MaxValue).Step;
+    }
+
+    private async Task FailsDuringBackupAsync(string engine)
+    {
+        _folder.Engine = engine;
         using var store = _folder.Open();
-        using var snapshot = store.TakeSnapshot();
+        var expected = new byte[1][];
+        await PutAsync(store, expected, [0], _ => ValueOf(3000, isMarked: true));
+        using (store.TakeSnapshot())
+        {
+            await PutAsync(store, expected, [0], _ => []);
 
+            var failure = await Assert.ThrowsAsync<StoreException>(store.CompactAsync);
+
+            Assert.EndsWith(StoreErrors.BackupRuns, failure.Message, StringComparison.Ordinal);
+        }
         await store.CompactAsync();
-
-        Assert.Contains(
-            _folder.Log, line => line.EndsWith("a backup or another long read was running", StringComparison.Ordinal));
+        Assert.Empty(FilesWithMarker());
     }
 
     private static RecordKey KeyOf(int number) => new(StorageKey.Of($"key-{number}"));

@@ -268,7 +268,10 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public Task<bool> DropRangeAsync(Token first, Token last, ulong digests) => inner.DropRangeAsync(first, last, digests);
 
-    public Task CompactAsync() => inner.CompactAsync();
+    /// <summary>Replaces the compactions.</summary>
+    public Func<Task>? Compaction { get; set; }
+
+    public Task CompactAsync() => Compaction?.Invoke() ?? inner.CompactAsync();
 
     /// <summary>Replaces the gaps of new snapshots.</summary>
     public StoreGaps? SnapshotGaps { get; set; }

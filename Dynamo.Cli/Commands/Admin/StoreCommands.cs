@@ -22,7 +22,8 @@ internal static partial class StoreCommands
     {
         var nodes = new Argument<string[]>("nodes") { Description = "Node names. Default: all, one at a time." };
         var command = new Command(
-            "compact", "Removes overwritten and deleted values from the files now, and returns their space.") { nodes };
+            "compact", "Removes overwritten and deleted values from the files now, and returns their space. "
+            + "Exits 3 if some may remain, as during a backup.") { nodes };
         return AdminCall.Make(command, call => EachAsync(call, call.Get(nodes) ?? [], async node =>
         {
             var (before, after) = await call.Admin.CompactAsync(node, call.Timeout, call.Cancellation);
