@@ -49,14 +49,25 @@ tests:
   - name: a backup job that never succeeds raises its alert until it does
     interval: 5m
     input_series:
-      - { series: 'up{job="dynamo", node="n1"}', values: "1x384" }
-      - { series: 'dynamo_backup_age_seconds{job="dynamo", node="n1"}', values: "_x378 0+300x6" }
+      - { series: 'dynamo_members{job="shop/store", node="n1"}', values: "1x384" }
+      - { series: 'dynamo_backup_age_seconds{job="shop/store", node="n1"}', values: "_x378 0+300x6" }
     promql_expr_test:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 29h, exp_samples: [] }
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 31h
         exp_samples: [{ labels: '{alertname="DynamoBackupOld"}', value: 1 }]
       - { expr: ALERTS, eval_time: 32h, exp_samples: [] }
+
+  - name: a dead node raises its alert under any job name for as long as it is down, and another program does not
+    interval: 5m
+    input_series:
+      - { series: 'up{job="shop/store", node="n1"}', values: "1x2 0x600" }
+      - { series: 'dynamo_members{job="shop/store", node="n1"}', values: "1x2 stale" }
+      - { series: 'up{job="web", node="n1"}', values: "0x600" }
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 48h
+        exp_samples: [{ labels: '{alertname="DynamoNodeDown", job="shop/store"}', value: 1 }]
 
   - name: each trouble raises its alert
     interval: 1m

@@ -2,8 +2,12 @@
 groups:
   - name: dynamo
     rules:
+      # A job is a cluster if it has had a node's metrics. ALERTS keeps the alert up if all nodes stay down for over a day,
+      # and the name of prometheus.yml covers a cluster that has never answered.
       - alert: DynamoNodeDown
-        expr: up{job="dynamo"} == 0
+        expr: >
+          up == 0 and on (job)
+          (last_over_time(dynamo_members[1d]) or ALERTS{alertname="DynamoNodeDown"} or up{job="dynamo"})
         for: 1m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.node }} does not answer" }
@@ -175,7 +179,7 @@ groups:
 
       # The age is absent until the first backup completes. Delete this rule if the cluster needs no backups.
       - alert: DynamoBackupOld
-        expr: count by (job) (up{job="dynamo"}) unless on (job) dynamo_backup_age_seconds
+        expr: count by (job) (last_over_time(dynamo_members[1h])) unless on (job) dynamo_backup_age_seconds
         for: 30h
         labels: { severity: warning, backup: none }
         annotations: { summary: "no node has reported a complete backup for 30 hours: see the backup job's log" }
