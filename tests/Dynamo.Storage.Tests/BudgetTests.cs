@@ -18,6 +18,19 @@ public sealed class BudgetTests
         Assert.Equal(warning, new MachineMemory(machineMiB << 20, isLimit).WhyTooSmall(budgetMiB << 20)?.Split(", so")[0]);
 
     [Theory]
+    [InlineData(75, false, 2000)]
+    [InlineData(90, false, 2000)]
+    [InlineData(30, false, 800)]
+    [InlineData(90, true, 1000)]
+    [InlineData(30, true, 800)]
+    public void A_heap_limit_never_raises_the_budget(int percent, bool isMachine, long budgetMiB)
+    {
+        const long total = 2000L << 20;
+
+        Assert.Equal(budgetMiB, MachineMemory.Of(total / 100 * percent, total, isMachine).ForServer >> 20);
+    }
+
+    [Theory]
     [InlineData(24576, false, 12288, 4096, 1024)]
     [InlineData(1536, false, 768, 256, 768)]
     [InlineData(6144, true, 6144, 2048, 1024)]
