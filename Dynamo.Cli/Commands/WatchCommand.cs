@@ -24,7 +24,8 @@ internal sealed class WatchCommand
 
     private readonly Option<string?> _cursorFile = new("--cursor-file")
     {
-        Description = "Save the cursor in this file after each page is printed. If the file exists, it overrides --from.",
+        Description = "Save the cursor in this file after each page is printed. If the file exists, it overrides --from. "
+            + "The output must not be a pipe: use --exec.",
     };
 
     private readonly Option<string?> _exec = new("--exec")
@@ -63,6 +64,12 @@ internal sealed class WatchCommand
             // An unset shell variable must not skip every page.
             : string.IsNullOrWhiteSpace(shellText) ? throw new UsageException("--exec is empty: give a shell command")
             : new PageCommand(shellText);
+        if (consumer is null && parsed.GetValue(_cursorFile) is not null && StandardOutput.IsPipe)
+        {
+            throw new UsageException(
+                "--cursor-file would skip the lines that the pipe's reader loses in a crash: "
+                + "run the reader with --exec, or redirect the output to a file");
+        }
         var file = parsed.GetValue(_cursorFile) is { } path ? CursorFile.Open(path) : null;
         var (isJson, types) = (_cluster.IsJson(parsed), _sortType.Of(parsed));
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

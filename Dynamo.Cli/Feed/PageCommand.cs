@@ -7,14 +7,22 @@ namespace Dynamo.Cli.Feed;
 /// <summary>The shell command of `dynamo watch --exec`. It gets a page on stdin, and shares stdout and stderr.</summary>
 internal sealed class PageCommand(string command)
 {
+    // Half of the time that Docker gives a container before it kills it.
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
+
     /// <exception cref="FailedException">The command could not start, or did not exit with 0.</exception>
     public async Task RunAsync(IEnumerable<string> lines, CancellationToken cancellation)
     {
         using var process = Start();
-        await using (cancellation.Register(() => process.Kill(entireProcessTree: true)))
+        try
         {
-            await WriteAsync(process.StandardInput, lines);
-            await process.WaitForExitAsync(CancellationToken.None);
+            await WriteAsync(process.StandardInput, lines).WaitAsync(cancellation);
+            await process.WaitForExitAsync(cancellation);
+        }
+        catch (OperationCanceledException)
+        {
+            await ProcessTree.StopAsync(process, StopTimeout);
+            throw;
         }
         cancellation.ThrowIfCancellationRequested();
         if (process.ExitCode != 0)

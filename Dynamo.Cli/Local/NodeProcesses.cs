@@ -170,15 +170,15 @@ internal static partial class NodeProcesses
     }
 
     /// <returns>Null: the system is not Linux, or the process is gone.</returns>
-    private static (bool IsZombie, long StartedAfterBoot)? StatOf(int processId)
+    public static (bool IsZombie, int Parent, long StartedAfterBoot)? StatOf(int processId)
     {
         if (!OperatingSystem.IsLinux()) return null;
         try
         {
-            // Fields 3 and 22 of proc_pid_stat(5). The second one is a name in parentheses, which may have spaces.
+            // Fields 3, 4 and 22 of proc_pid_stat(5). The second one is a name in parentheses, which may have spaces.
             var stat = File.ReadAllText($"/proc/{processId}/stat");
             var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-            return (fields[0] == "Z", long.Parse(fields[19]));
+            return (fields[0] == "Z", int.Parse(fields[1]), long.Parse(fields[19]));
         }
         catch (IOException)
         {
@@ -186,7 +186,7 @@ internal static partial class NodeProcesses
         }
     }
 
-    private static void Terminate(Process process)
+    public static void Terminate(Process process)
     {
         if (!OperatingSystem.IsWindows()) _ = Kill(process.Id, 15);
         else if (!StopPipe.TrySignal(process.Id)) process.Kill();

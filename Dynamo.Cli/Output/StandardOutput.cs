@@ -30,6 +30,16 @@ internal static partial class StandardOutput
         }
     }
 
+    /// <summary>The output is neither a terminal nor a file, so its reader may lose what was written.</summary>
+    public static bool IsPipe
+    {
+        get
+        {
+            using var output = Redirected();
+            return output is { CanSeek: false };
+        }
+    }
+
     private static nint Handle => OperatingSystem.IsWindows() ? GetStdHandle(WindowsStream) : Descriptor;
 
     public static bool IsBrokenPipe(IOException e) => OperatingSystem.IsWindows()

@@ -33,8 +33,8 @@ internal static class ReferencePage
         At a terminal, control characters in values are printed as `\x1b`; pipes and files get them unchanged. `list`
         prints binary keys as `0x…`, for `get --hex`. For keys of any kind, use `list --hex` or `--json`.
 
-        To process a [change feed](../use/feed.md#follow-a-feed), use `watch --cursor-file FILE --exec COMMAND`: a plain pipe
-        loses lines if its reader crashes. Once connected, `watch` retries through an outage of any length, also with
+        To process a [change feed](../use/feed.md#follow-a-feed), use `watch --cursor-file FILE --exec COMMAND`: a pipe
+        would lose lines if its reader crashed. Once connected, `watch` retries through an outage of any length, also with
         `--until-caught-up`.
         """;
 

@@ -52,6 +52,20 @@ public sealed class WatchTests : IDisposable
     }
 
     [LinuxFact]
+    public async Task Every_process_of_a_stopped_command_may_clean_up()
+    {
+        using var stop = new CancellationTokenSource();
+        var inner = $"trap 'echo clean > {Path}; exit' TERM; mkfifo {Path}.fifo; touch {Path}; read line <> {Path}.fifo";
+        var running = new PageCommand($"sh -c \"{inner}\"; exit 1").RunAsync([], stop.Token);
+        Assert.True(SpinWait.SpinUntil(() => File.Exists(Path), TimeSpan.FromMinutes(1)));
+
+        await stop.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+        Assert.Equal("clean\n", await File.ReadAllTextAsync(Path));
+    }
+
+    [LinuxFact]
     public async Task The_command_of_a_page_gets_its_lines_as_data()
     {
         await new PageCommand($"cat > '{Path}'").RunAsync(["live\t東京", "$(exit 1)"], default);

@@ -139,6 +139,7 @@ public sealed partial class DataCommandsTests(ThreeNodes nodes) : IClassFixture<
     [InlineData("--if-unchanged needs --context", "put", "k", "v", "--if-unchanged")]
     [InlineData("--if-unchanged needs --context", "delete", "k", "--if-unchanged")]
     [InlineData("a sibling's number needs --context", "resolve", "k", "1")]
+    [InlineData("run the reader with --exec", "watch", "--cursor-file", "cursor")]
     [InlineData("the map's update is empty", "map", "update", "k")]
     [InlineData("--incr a=b: b is not a 64-bit integer", "map", "update", "k", "--incr", "a=b")]
     [InlineData("--add nothing is not FIELD=VALUE", "map", "update", "k", "--add", "nothing")]
