@@ -70,16 +70,18 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
         }
     }
 
-    /// <summary>A warning if the header may be a record, or the first record a title; otherwise null.</summary>
-    public string? Warning(FileLayout layout)
+    /// <summary>A warning if the first record may be a title; otherwise null.</summary>
+    public string? Warning => HasTitle ? $"line {FirstLine} looks like a title, but --columns makes it a record" : null;
+
+    /// <summary>Says why the header may be a record, which the import would drop; null if it does not look like one.</summary>
+    public string? WhyLikeData(FileLayout layout)
     {
-        if (HasTitle) return $"line {FirstLine} looks like a title, but --columns makes it a record";
         if (IsGiven || layout.HeaderLine is not null) return null;
         // Numbers and dates are usual names of other columns than the key, as in country,2029,2030.
         var keyNames = layout.Key.Select(key => Names[IndexOf(key)]);
         var value = keyNames.FirstOrDefault(NumberOrTime.IsMatch) ?? Array.Find(Names, EmailOrUuid.IsMatch);
         if (value is null) return null;
-        return $"line {Line} is taken for the header and not imported, but '{value}' looks like data: "
+        return $"line {Line} would be the header and not be imported, but '{value}' looks like data: "
             + $"{NoHeaderAdvice}, or else confirm it with --header-line {Line}";
     }
 

@@ -21,6 +21,10 @@ internal static class ImportFiles
         }
     }
 
+    /// <summary>False for standard input, pipes and devices, which have no length.</summary>
+    public static bool CanBeReadTwice(string path) => path != "-"
+        && (File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path)) is FileInfo { Exists: true, Length: > 0 };
+
     private static string[] InFolder(string folder)
     {
         var entries = Directory.GetFileSystemEntries(folder).Where(path => !Path.GetFileName(path).StartsWith('.'))

@@ -155,7 +155,8 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
         var header = CsvHeader.Find(sample, layout);
         if (header.Names.Any(name => name.Contains(TextInput.Undecodable)))
             throw new InvalidDataException($"the header is {WrongEncoding()}");
-        if (header.Warning(layout) is { } warning) warn(warning);
+        if (header.WhyLikeData(layout) is { } doubt) throw new InvalidDataException(doubt);
+        if (header.Warning is { } warning) warn(warning);
         var (isComplete, hasSortColumn) = (header.IsCompleteExport(), header.HasSortColumn());
         if (layout.IsExport && header.Has(Fields.Sort) && !hasSortColumn)
             warn($"the column 'sort' is ignored; if it holds sort keys, rename 'siblings' to '{Fields.OtherSiblings}'");

@@ -59,12 +59,24 @@ internal sealed partial class SortFieldReader(SortField sort, Action<string> war
 
     private static string Shown(string text) => text.Length > 50 ? $"{text[..50]}…" : text;
 
-    // Numbers of one width, and times that begin with the year, are in order as text too.
+    // Numbers that are padded with zeros, and times that begin with the year and are padded, are in order as text too.
+    private static string? TypeToSortBy(string text)
+    {
+        if (SortSyntax.Parse(text, SortType.Number) is not null) return ZeroPadded().IsMatch(text) ? null : "number";
+        if (TimeSyntax.HasOpenOrder(text)) return "time";
+        if (TimeSyntax.Default.Parse(text) is null) return null;
+        return PaddedDate().IsMatch(text) ? null : "time";
+    }
+
+    /// <exception cref="InvalidDataException">The file's first sort field is not in order as text.</exception>
     private DynamoSortKey Text(string text)
     {
-        if (_firstText is null && (TimeSyntax.HasOpenOrder(text) || TimeSyntax.Default.Parse(text) is { Year: var year }
-            && !text.StartsWith($"{year}", StringComparison.Ordinal)))
-            Report(text, "is sorted as text; to sort by time, pass --sort-type time");
+        if (_firstText is null && _firstType is null or SortType.Text && TypeToSortBy(text) is { } type)
+        {
+            throw new InvalidDataException(
+                $"the sort field \"{Path}\", '{Shown(text)}', looks like a {type}, which text would put out of order: "
+                + $"pass --sort-type {type} or --sort-type text (in a tuple, one for each --sort)");
+        }
         if ((_firstText ??= text).Length != text.Length && _reported.Count == 0
             && SortSyntax.Parse(_firstText, SortType.Number) is not null && SortSyntax.Parse(text, SortType.Number) is not null)
             Report(text, "is sorted as text, so 10 comes before 9; to sort by value, pass --sort-type number");
@@ -124,7 +136,13 @@ internal sealed partial class SortFieldReader(SortField sort, Action<string> war
         if (_reported.Add(assumption)) warn($"the sort field \"{Path}\", '{Shown(text)}', {assumption}");
     }
 
-    // Both patterns take linear time, so they need no timeout.
+    // These patterns take linear time, so they need no timeout.
+    [GeneratedRegex(@"\A0[0-9]", RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex ZeroPadded();
+
+    [GeneratedRegex(@"\A[0-9]{4}[-/.]?[0-9]{2}(\z|[-/.]?[0-9]{2})", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex PaddedDate();
+
     [GeneratedRegex(@"\A\s*-?[1-9][0-9]{0,2}\.[0-9]{3}\s*\z", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex Thousands();
 

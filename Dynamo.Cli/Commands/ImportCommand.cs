@@ -63,6 +63,9 @@ internal sealed class ImportCommand
         DefaultValueFactory = _ => 100,
     };
 
+    private readonly Option<bool> _lastWins = CommandLine.Flag(
+        "--last-wins", "Keys may repeat in the input. Default: the last record wins too, but the command exits with 2.");
+
     private readonly Option<int?> _w = CommandLine.Number("--w", "Write quorum.");
     private readonly BulkOptions _bulk = new();
 
@@ -77,7 +80,7 @@ internal sealed class ImportCommand
         Option[] options =
         [
             _key, _keySeparator, .. _sort.All, _value, _array, _bucket, _delimiter, _noQuotes, _headerLine, _columns,
-            _encoding, _ttl, _maxErrors, _w,
+            _encoding, _ttl, _maxErrors, _lastWins, _w,
         ];
         foreach (var option in options) command.Options.Add(option);
         _bulk.AddTo(command).SetAction(RunAsync);
@@ -105,6 +108,9 @@ internal sealed class ImportCommand
         };
         try
         {
+            // A file that is refused at its start must not leave the earlier ones imported.
+            foreach (var path in files.Skip(1).Where(ImportFiles.CanBeReadTwice))
+                await Task.Run(() => ReadAsync(parsed, path, CheckStartAsync), cancellation).WaitAsync(cancellation);
             // A blocked read of a pipe cannot be cancelled.
             foreach (var path in files)
             {
@@ -118,6 +124,12 @@ internal sealed class ImportCommand
             throw;
         }
         PrintSummary(parsed, importer);
+        if (importer.Repeated.Count > 0 && !parsed.GetValue(_lastWins))
+        {
+            throw new UsageException(
+                "records with the same key have replaced each other: tell them apart with --sort or another --key, "
+                + "or accept it with --last-wins");
+        }
         return importer.Failed > 0 ? ExitCodes.BadUsage : ExitCodes.Done;
     }
 
@@ -149,9 +161,32 @@ internal sealed class ImportCommand
         return parsed.GetValue(_bucket) is { } bucket ? StorageKey.WhyNotBucket(bucket) : null;
     }
 
-    private async Task ImportAsync(ParseResult parsed, string path, Importer importer, CancellationToken cancellation)
+    private static Task CheckStartAsync(Stream source, TextInput input, FileLayout layout)
     {
-        var name = path == "-" ? "standard input" : path;
+        _ = new RecordReader(input, layout, warn: _ => { }).Read().FirstOrDefault();
+        return Task.CompletedTask;
+    }
+
+    private Task ImportAsync(ParseResult parsed, string path, Importer importer, CancellationToken cancellation)
+    {
+        return ReadAsync(parsed, path, async (source, input, layout) =>
+        {
+            await using var progress =
+                new LiveLine(() => $"importing: {importer.Imported:n0} records{input.Progress: (0 %)}", logs: true);
+            var rows = new RecordReader(input, layout, Warn).Read();
+            if (parsed.GetValue(_bucket) is { } bucket) rows = IntoBucket(rows, bucket);
+            await importer.RunAsync(source.CanSeek ? rows.ToAsyncEnumerable() : PipedRows.Of(rows), Warn, cancellation);
+        });
+
+        void Warn(string message) => LiveLine.Warn($"{NameOf(path)}: {message}");
+    }
+
+    private static string NameOf(string path) => path == "-" ? "standard input" : path;
+
+    /// <summary>Opens a file for a reader, and adds the file's name to its errors.</summary>
+    private async Task ReadAsync(ParseResult parsed, string path, Func<Stream, TextInput, FileLayout, Task> read)
+    {
+        var name = NameOf(path);
         var encoding = parsed.GetValue(_encoding) is { } given ? TextInput.EncodingNamed(given) : null;
         var layout = Layout(parsed) with { Format = _bulk.Format(parsed, path) };
         try
@@ -161,11 +196,7 @@ internal sealed class ImportCommand
                 ? Console.OpenStandardInput()
                 : File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
             using var input = new TextInput(source, encoding);
-            await using var progress =
-                new LiveLine(() => $"importing: {importer.Imported:n0} records{input.Progress: (0 %)}", logs: true);
-            var rows = new RecordReader(input, layout, Warn).Read();
-            if (parsed.GetValue(_bucket) is { } bucket) rows = IntoBucket(rows, bucket);
-            await importer.RunAsync(source.CanSeek ? rows.ToAsyncEnumerable() : PipedRows.Of(rows), Warn, cancellation);
+            await read(source, input, layout);
         }
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException)
         {
@@ -175,8 +206,6 @@ internal sealed class ImportCommand
         {
             throw new FailedException($"{name}: {e.Message}");
         }
-
-        void Warn(string message) => LiveLine.Warn($"{name}: {message}");
     }
 
     // Equal keys of different buckets would overwrite each other.

@@ -15,7 +15,8 @@ internal sealed class ImportSortOptions
     };
 
     private readonly SortTypeOption _type =
-        new("How each --sort field is written: text, hex, number or time. Default: its JSON or DynamoDB type; text in CSV.");
+        new("How each --sort field is written: text, hex, number or time. Default: its JSON or DynamoDB type, or else text, "
+            + "unless the first one is a number or a time that text would put out of order.");
 
     private readonly Option<string?> _zone = new("--time-zone")
     {

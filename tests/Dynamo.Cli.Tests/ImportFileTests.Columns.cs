@@ -90,13 +90,12 @@ public sealed partial class ImportFileTests
     [InlineData("a,0f8fad5b-d9cb-469f-a165-70867728950e\nb,", "a", true)]
     [InlineData("country,2029,2030\nNO,1,2", "country", false)]
     [InlineData("@id,e-mail\n1,ann@example.com", "@id", false)]
-    public void A_header_that_looks_like_data_is_reported_unless_confirmed(string text, string key, bool isReported)
+    public void A_header_that_looks_like_data_is_refused_unless_confirmed(string text, string key, bool isRefused)
     {
         var layout = new FileLayout(key);
-        var warnings = new List<string>();
 
-        Assert.Null(Assert.Single(Rows(text, layout, warnings.Add)).Error);
-        Assert.Equal(isReported, warnings.Exists(warning => warning.Contains("--columns", StringComparison.Ordinal)));
+        if (isRefused) Assert.Contains("--header-line 1", Assert.Throws<InvalidDataException>(() => Read(text, layout)).Message);
+        else Assert.Null(Assert.Single(Rows(text, layout, Assert.Fail)).Error);
         Assert.Single(Rows(text, layout with { HeaderLine = 1 }, Assert.Fail));
     }
 

@@ -75,8 +75,7 @@ public sealed class ImportSortTests
 
     [Theory]
     [InlineData("k;s\na;999\na;1.001\na;10.300", "Number", "--decimal-separator ,")]
-    [InlineData("k,s\na,9\na,10\na,100", null, "--sort-type number")]
-    [InlineData("k,s\na,Jan 1 2000\na,Feb 1 2000", null, "--sort-type time")]
+    [InlineData("k,s\na,09\na,10\na,100", null, "--sort-type number")]
     [InlineData("{\"k\":1,\"s\":9}\n{\"k\":1,\"s\":\"10\"}\n{\"k\":1,\"s\":11}", null, "--sort-type")]
     [InlineData("k,s\na,09\na,10\na,x", null, null)]
     [InlineData("k,s\na,2030-01-31\na,2030-02-01", null, null)]
@@ -86,6 +85,21 @@ public sealed class ImportSortTests
         Assert.DoesNotContain(rows, row => row.StartsWith("the ", StringComparison.Ordinal));
         if (advice is null) Assert.Empty(notices);
         else Assert.EndsWith(advice, Assert.Single(notices), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("k,s\na,9", "number")]
+    [InlineData("k,s\na,0.5", "number")]
+    [InlineData("{\"k\":1,\"s\":\"-9\"}", "number")]
+    [InlineData("k,s\na,Jan 1 2000", "time")]
+    [InlineData("k,s\na,01/02/2030", "time")]
+    [InlineData("k,s\na,2030-1-5", "time")]
+    public void A_first_sort_field_that_text_would_misorder_needs_a_type(string file, string type)
+    {
+        var refusal = Assert.Throws<InvalidDataException>(() => Import(file, new SortField("s")));
+
+        Assert.Contains($"--sort-type {type}", refusal.Message, StringComparison.Ordinal);
+        Assert.Empty(Import(file, new SortField("s", SortType.Text)).Notices);
     }
 
     [Fact]

@@ -83,7 +83,7 @@ public sealed partial class DataCommandsTests
             n => $$$$"""{"Item":{"pk":{"S":"bob"},"sk":{"N":"{{{{n}}}}"},"v":{"S":"v{{{{n}}}}"}}}"""));
         string[] script =
         [
-            "import table.json --key pk --sort sk --value v --bucket table", "put bob plain --bucket table",
+            "import table.json --key pk --sort sk --value v --bucket table --last-wins", "put bob plain --bucket table",
             "export table.csv --bucket table", "import table.csv --bucket table2", "export table.jsonl --bucket table2",
             "import table.jsonl --bucket table3", "import table.csv --bucket table3 --json",
             "query bob --bucket table3 --sort-type number", "get bob --bucket table3",
@@ -94,6 +94,31 @@ public sealed partial class DataCommandsTests
         var summary = JsonNode.Parse(ran.Output.Split('\n').Single(line => line.StartsWith('{')))!;
         Assert.Equal((4, 0), ((int)summary["imported"]!, (int)summary["repeatedKeys"]!));
         Assert.EndsWith("\n-2.5\tv-2.5\n9\tv9\n10\tv1E+1\nplain\n", ran.Output);
+    }
+
+    [Fact]
+    public async Task An_import_whose_records_replace_each_other_fails_unless_the_last_may_win()
+    {
+        await File.WriteAllTextAsync(PathOf("orders.csv"), "customer,order\nada,1\nada,2\n");
+        string[] import = ["import", "orders.csv", "--key", "customer", "--bucket", "repeats"];
+
+        var outcome = await nodes.Cli.RunAsync(import);
+
+        Assert.Equal(2, outcome.Status);
+        Assert.Contains("--last-wins", outcome.Errors);
+        await DoneAsync([.. import, "--last-wins"]);
+    }
+
+    [Fact]
+    public async Task An_import_stores_nothing_if_a_later_file_is_refused_at_its_start()
+    {
+        await File.WriteAllTextAsync(PathOf("padded.csv"), "k,s\na,01\n");
+        await File.WriteAllTextAsync(PathOf("unpadded.csv"), "k,s\na,2\n");
+
+        var outcome = await nodes.Cli.RunAsync("import", "padded.csv", "unpadded.csv", "--key", "k", "--sort", "s", "--bucket", "two");
+
+        Assert.Equal((2, ""), (outcome.Status, outcome.Output));
+        Assert.StartsWith("dynamo: unpadded.csv: the sort field", outcome.Errors);
     }
 
     [Fact]
