@@ -13,8 +13,8 @@ public sealed partial class DynamoClient
         ArgumentNullException.ThrowIfNull(index);
         return DeclaredLookups.Of(this, bucket, index).ReadPageAsync(query, token, async (read, declaration) =>
         {
-            var (items, next) = await read().ConfigureAwait(false);
-            return new DeclaredIndexPage(items, next, declaration);
+            var page = await read().ConfigureAwait(false);
+            return new DeclaredIndexPage(page.Items, page.Next, declaration) { MayBeStale = page.MayBeStale };
         }, cancellation);
     }
 

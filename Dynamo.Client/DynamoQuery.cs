@@ -86,6 +86,7 @@ public sealed record DynamoItem(DynamoKey Key, GetResult Result)
 public sealed record QueryPage(IReadOnlyList<DynamoItem> Items, string? Next)
 {
     /// <summary>The page missed its quorum: see <see cref="RequestSettings.AllowStale"/>.</summary>
+    /// <remarks>For the page of a lookup, see <see cref="Indexes.IndexPage{T}.MayBeStale"/>.</remarks>
     public bool MayBeStale { get; init; }
 
     /// <summary>The page took several requests, or a listed item was gone when it was read.</summary>

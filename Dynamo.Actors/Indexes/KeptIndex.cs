@@ -216,8 +216,9 @@ internal sealed class KeptIndex : IndexHost
         if (changes == _countedChanges || Position is not { IsComplete: true }) return;
         try
         {
+            var query = IndexQuery.Unreadable with { Limit = IndexInfo.MaxUnreadable, AllowStale = true };
             _unreadable = await _client.DeclaredIndex(Generation.Bucket, Generation.Name)
-                .FindAsync(IndexQuery.Unreadable with { Limit = IndexInfo.MaxUnreadable }, _stop.Token)
+                .FindAsync(query, _stop.Token)
                 .CountAsync(_stop.Token);
             _countedChanges = changes;
         }

@@ -30,6 +30,9 @@ internal sealed class FindCommand
     private readonly Option<bool> _unreadable =
         CommandLine.Flag("--unreadable", "In place of a term: find the values that the index cannot read.");
 
+    private readonly Option<bool> _allowStale =
+        CommandLine.Flag("--allow-stale", "Read an index that is behind without catching up, and warn on stderr.");
+
     private readonly Option<int?> _limit =
         CommandLine.Number("--limit", "Print at most this many matches, then a token for --after on stderr. Default: all.");
 
@@ -43,6 +46,7 @@ internal sealed class FindCommand
         var command = new Command("find", description)
         {
             _index, _term, _bucket, _prefix, _from, _above, _to, _below, _descending, _limit, _after, _catchUp, _unreadable,
+            _allowStale,
         };
         _cluster.AddTo(command).SetAction(RunAsync);
         return command;
@@ -58,7 +62,7 @@ internal sealed class FindCommand
             query.Limit, parsed.GetValue(_after),
             (size, token) => index.FindPageAsync(query with { Limit = size }, token, cancellation),
             item => [isJson ? FeedText.JsonOf(new(item.Key, item.Result)) : FeedText.FieldsOf(new(item.Key, item.Result))],
-            cancellation);
+            cancellation, whyStale: "the index is behind, or its state is unknown");
         return ExitCodes.Done;
     }
 
@@ -77,6 +81,7 @@ internal sealed class FindCommand
             Descending = parsed.GetValue(_descending),
             Limit = limit,
             CatchUp = parsed.GetValue(_catchUp),
+            AllowStale = parsed.GetValue(_allowStale),
         };
     }
 }

@@ -12,13 +12,13 @@ internal static class PagePrinter
     /// <param name="read">Takes the page's size and token.</param>
     public static Task PrintAsync(
         int? limit, string? after, Func<int, string, Task<QueryPage>> read, Func<DynamoItem, IEnumerable<string>> linesOf,
-        CancellationToken cancellation) => StandardOutput.WriteUntilClosedAsync(async output =>
+        CancellationToken cancellation, string whyStale = StaleOption.MissedQuorum) => StandardOutput.WriteUntilClosedAsync(async output =>
     {
         var (left, hasWarned, token) = (limit ?? long.MaxValue, false, (string?)(after ?? ""));
         while (token is not null && left > 0)
         {
             var page = await read((int)Math.Min(left, MaxPageItems), token);
-            StaleOption.Warn(page.MayBeStale && !hasWarned);
+            StaleOption.Warn(page.MayBeStale && !hasWarned, whyStale);
             foreach (var line in page.Items.SelectMany(linesOf)) output.WriteLine(line);
             await output.FlushAsync(cancellation);
             (left, token, hasWarned) = (left - page.Items.Count, page.Next, hasWarned || page.MayBeStale);

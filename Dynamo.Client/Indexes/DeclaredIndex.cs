@@ -21,7 +21,7 @@ public sealed class DeclaredIndex
     /// <param name="cancellation">Ends the lookup.</param>
     /// <exception cref="DynamoBadRequestException">There is no such index (no-index), or a bound is invalid.</exception>
     /// <exception cref="DynamoUnavailableException">
-    /// The index was not complete or caught up in time (index-not-ready).
+    /// The index was not complete in time, or was behind and has not caught up (index-not-ready).
     /// </exception>
     /// <exception cref="DynamoException">The entries or a record cannot be read.</exception>
     public IAsyncEnumerable<DynamoItem> FindAsync(IndexQuery query, CancellationToken cancellation = default)
@@ -52,7 +52,8 @@ public sealed class DeclaredIndex
         IndexQuery query, string token, CancellationToken cancellation)
     {
         var page = await _client.FindPageAsync(_bucket, _name, query, token, cancellation).ConfigureAwait(false);
-        return (new(page.Items, page.Next), FieldDefinition.Of(_bucket, _name, page.Declaration));
+        var read = new QueryPage(page.Items, page.Next) { MayBeStale = page.MayBeStale };
+        return (read, FieldDefinition.Of(_bucket, _name, page.Declaration));
     }
 }
 
@@ -82,8 +83,9 @@ public sealed class DeclaredIndex<T>
     public async Task<IndexPage<T>> FindPageAsync(
         IndexQuery query, string token = "", CancellationToken cancellation = default)
     {
-        var ((items, next), index) = await ReadPageAsync(query, token, cancellation).ConfigureAwait(false);
-        return new IndexPage<T>([.. items.Select(item => MatchOf(item, query, index)).OfType<IndexMatch<T>>()], next);
+        var (page, index) = await ReadPageAsync(query, token, cancellation).ConfigureAwait(false);
+        var matches = page.Items.Select(item => MatchOf(item, query, index)?.Marked(page.MayBeStale));
+        return new IndexPage<T>([.. matches.OfType<IndexMatch<T>>()], page.Next) { MayBeStale = page.MayBeStale };
     }
 
     /// <inheritdoc cref="DeclaredIndex.StatusAsync"/>
@@ -102,7 +104,7 @@ public sealed class DeclaredIndex<T>
             when (_expected is not null && e.Field is "prefix" or "from" or "above" or "to" or "below")
         {
             // Another sort field may be why the bound is refused. Only a page tells the cluster's declaration.
-            var unbounded = new IndexQuery(query.Term) { Limit = 1, Timeout = query.Timeout };
+            var unbounded = new IndexQuery(query.Term) { Limit = 1, Timeout = query.Timeout, AllowStale = true };
             var (_, index) = await _index.ReadPageAsync(unbounded, "", cancellation).ConfigureAwait(false);
             _expected.Require(index.Declaration);
             throw;

@@ -39,14 +39,29 @@ internal sealed class DeclaredLookups(DynamoClient client, string bucket, string
         {
             var open = await OpenAsync(isFresh: catchesUp, stop, query.Party).ConfigureAwait(false);
             var selection = open.Definition.SelectionOf(query) with { Party = query.Party };
-            if (catchesUp) await open.CatchUpAsync(deadline, stop, query.Party).ConfigureAwait(false);
-            return await around(() => ReadAsync(open, selection), open.Definition.Declaration).ConfigureAwait(false);
+            var mayBeStale = await PrepareAsync(open).ConfigureAwait(false);
+            return await around(() => ReadAsync(open, selection, mayBeStale), open.Definition.Declaration)
+                .ConfigureAwait(false);
         }, stop).ConfigureAwait(false);
 
-        async Task<QueryPage> ReadAsync(OpenGeneration open, IndexSelection selection)
+        async Task<bool> PrepareAsync(OpenGeneration open)
+        {
+            var catchUp = () => open.CatchUpAsync(deadline, stop, query.Party);
+            if (!catchesUp)
+            {
+                return await open.Freshness.PrepareLookupAsync(query.AllowStale ? null : catchUp, query.Party, stop)
+                    .ConfigureAwait(false);
+            }
+            await open.Freshness.CatchUpAsync(catchUp).ConfigureAwait(false);
+            return false;
+        }
+
+        async Task<QueryPage> ReadAsync(OpenGeneration open, IndexSelection selection, bool mayBeStale)
         {
             var (records, next) = await open.Reader.PageAsync(selection, token, stop).ConfigureAwait(false);
-            return new([.. records.Select(of => new DynamoItem(of.Change.Key, of.Change.Result))], next);
+            var items = records.Select(record => record.Change)
+                .Select(change => new DynamoItem(change.Key, change.Result with { MayBeStale = mayBeStale }));
+            return new([.. items], next) { MayBeStale = mayBeStale };
         }
     }
 

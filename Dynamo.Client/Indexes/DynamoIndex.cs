@@ -12,6 +12,8 @@ public sealed class DynamoIndex<T>
     private readonly IndexHost _host;
     private readonly IndexFollower _follower;
     private readonly IndexReader _reader;
+    private readonly IndexFreshness _freshness;
+    private readonly SharedCatchUp _catchUp;
     private readonly Func<IndexLag> _startLag;
     private volatile IndexLag? _lag;
 
@@ -19,8 +21,13 @@ public sealed class DynamoIndex<T>
     {
         (_client, _definition, _host) = (client, definition, new ApplicationHost(client, definition));
         (_follower, _reader) = (new(client, definition, _host, new(definition, _host)), new(client, definition));
+        _freshness = new(client, definition);
+        _catchUp = new(client, definition, () => _follower.FollowAsync(applied: null, CancellationToken.None));
         _startLag = () => new(client, definition.Bucket, name, version);
     }
+
+    /// <inheritdoc cref="IndexOptions.AllowStale"/>
+    internal bool AllowsStale { get; init; }
 
     /// <summary>
     /// The time since <see cref="RunAsync"/> was last caught up, or since it began; null: it does not run here. An idle
@@ -33,7 +40,8 @@ public sealed class DynamoIndex<T>
     /// <param name="select">Adds bounds on the term's sort key, a direction or a limit; null: all matches are read.</param>
     /// <param name="cancellation">Ends the lookup.</param>
     /// <exception cref="DynamoException">
-    /// A bound is invalid, the entries or a record cannot be read, or the index stayed incomplete for the client's timeout.
+    /// A bound is invalid, the entries or a record cannot be read, or the index stayed incomplete or behind for the
+    /// client's timeout.
     /// </exception>
     public IAsyncEnumerable<IndexMatch<T>> FindAsync(
         string term, Func<DynamoQuery, DynamoQuery>? select = null, CancellationToken cancellation = default)
@@ -55,11 +63,17 @@ public sealed class DynamoIndex<T>
     public async Task<IndexPage<T>> FindPageAsync(
         string term, Func<DynamoQuery, DynamoQuery>? select = null, string token = "", CancellationToken cancellation = default)
     {
-        var (records, next) = await IndexReader.WhenReadyAsync(
-            _client, _client.Now + _client.Timeout, () => _reader.PageAsync(new(term, select), token, cancellation),
-            cancellation)
-            .ConfigureAwait(false);
-        return new([.. records.Select(FunctionDefinition<T>.MatchOf)], next);
+        var deadline = _client.Now + _client.Timeout;
+        Func<Task>? catchUp = AllowsStale ? null : () => _catchUp.JoinAsync(deadline, cancellation);
+        return await IndexReader.WhenReadyAsync(_client, deadline, ReadAsync, cancellation).ConfigureAwait(false);
+
+        async Task<IndexPage<T>> ReadAsync()
+        {
+            var mayBeStale = await _freshness.PrepareLookupAsync(catchUp, party: null, cancellation).ConfigureAwait(false);
+            var (records, next) = await _reader.PageAsync(new(term, select), token, cancellation).ConfigureAwait(false);
+            var matches = records.Select(record => FunctionDefinition<T>.MatchOf(record).Marked(mayBeStale));
+            return new([.. matches], next) { MayBeStale = mayBeStale };
+        }
     }
 
     /// <summary>Reads the state that the followers of all instances have saved.</summary>
@@ -72,7 +86,7 @@ public sealed class DynamoIndex<T>
     /// </summary>
     /// <exception cref="DynamoException">The bucket has no feed, or a majority is missing. Progress is kept.</exception>
     public Task CatchUpAsync(CancellationToken cancellation = default) =>
-        _follower.FollowAsync(applied: null, cancellation);
+        _freshness.CatchUpAsync(() => _follower.FollowAsync(applied: null, cancellation));
 
     /// <summary>
     /// Keeps the index current, and sweeps it, until it is cancelled. Failures of the cluster are logged and retried. Any

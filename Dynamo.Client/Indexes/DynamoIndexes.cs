@@ -26,7 +26,10 @@ public static class DynamoIndexes
             throw new ArgumentException($"the name of an index must have 1 to {MaxNameLength} characters", nameof(name));
         if (options.SweepInterval is { TotalSeconds: < 1 } or { TotalDays: > 365 })
             throw new ArgumentException("SweepInterval must be from 1 second to 365 days", nameof(options));
-        return new(ClientOf(bucket), new(bucket, name, terms, options), name, options.Version);
+        return new(ClientOf(bucket), new(bucket, name, terms, options), name, options.Version)
+        {
+            AllowsStale = options.AllowStale,
+        };
     }
 
     /// <summary>

@@ -25,13 +25,24 @@ public sealed class IndexMatch<T>
 
     /// <inheritdoc cref="VersionedChange{T}.Context"/>
     public DynamoContext Context => _record.Context;
+
+    /// <inheritdoc cref="IndexPage{T}.MayBeStale"/>
+    public bool MayBeStale { get; private init; }
+
+    internal IndexMatch<T> Marked(bool mayBeStale) => mayBeStale ? new(_record) { MayBeStale = true } : this;
 }
 
 /// <summary>One page of a lookup. It may be short or empty before the end.</summary>
 /// <param name="Matches">In the order of their terms' sort keys.</param>
 /// <param name="Next">The token of the next page; null: this is the last one.</param>
 /// <typeparam name="T">The type of the values.</typeparam>
-public sealed record IndexPage<T>(IReadOnlyList<IndexMatch<T>> Matches, string? Next);
+public sealed record IndexPage<T>(IReadOnlyList<IndexMatch<T>> Matches, string? Next)
+{
+    /// <summary>
+    /// The lookup may miss old writes: the index is behind and the lookup allows that, or its state could not be read.
+    /// </summary>
+    public bool MayBeStale { get; init; }
+}
 
 /// <summary>The result of a sweep.</summary>
 /// <param name="Kept">The entries that match their records, or whose records cannot be judged.</param>

@@ -11,4 +11,7 @@ public sealed record IndexOptions
 
     /// <summary>How often one of the running instances deletes the entries that no longer match. From 1 s to 1 year.</summary>
     public TimeSpan SweepInterval { get; init; } = TimeSpan.FromHours(6);
+
+    /// <inheritdoc cref="IndexQuery.AllowStale"/>
+    public bool AllowStale { get; init; }
 }

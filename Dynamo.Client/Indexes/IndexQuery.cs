@@ -36,7 +36,12 @@ public sealed record IndexQuery(string Term)
     /// </summary>
     public bool CatchUp { get; init; }
 
-    /// <summary>How long to wait for a build or for <see cref="CatchUp"/>; null: the client's timeout.</summary>
+    /// <summary>
+    /// Reads an index that is behind as it is, and marks the result. Otherwise the lookup first catches up, or fails.
+    /// </summary>
+    public bool AllowStale { get; init; }
+
+    /// <summary>How long to wait for a build or a catch-up; null: the client's timeout.</summary>
     public TimeSpan? Timeout { get; init; }
 
     /// <inheritdoc cref="RequestSettings.Party"/>

@@ -18,18 +18,21 @@ internal sealed class OpenGeneration
 
     private readonly DynamoClient _client;
     private readonly long _founding;
-    private Task _running = Task.CompletedTask;
-    private Task? _next;
+    private readonly SharedCatchUp _catchUp;
 
     private OpenGeneration(DynamoClient client, CompletionQueue site, IndexGeneration generation, long founding)
     {
         (_client, _founding, Definition) = (client, founding, new(generation) { Site = site });
         Reader = new(client, Definition);
+        Freshness = new(client, Definition);
+        _catchUp = new(client, Definition, CatchUpOnceAsync);
     }
 
     public FieldDefinition Definition { get; }
 
     public IndexReader Reader { get; }
+
+    public IndexFreshness Freshness { get; }
 
     /// <returns>Null: the index was never declared, or is dropped.</returns>
     public static OpenGeneration? Of(DynamoClient client, CompletionQueue site, ClusterState state, string bucket, string name)
@@ -52,29 +55,7 @@ internal sealed class OpenGeneration
     {
         var store = await IndexStore.OpenAsync(_client, Definition, stop, party).ConfigureAwait(false);
         await Reader.RequireCompleteAsync(store).ConfigureAwait(false);
-        var (run, left) = (JoinNextRun(), deadline - _client.Now);
-        if (left > TimeSpan.Zero) await Task.WhenAny(run, _client.PauseAsync(left, stop)).ConfigureAwait(false);
-        stop.ThrowIfCancellationRequested();
-        if (!run.IsCompleted) throw NotCaughtUp();
-        await run.ConfigureAwait(false);
-    }
-
-    // A run that began before the call may miss the caller's writes, so all callers meanwhile share the next one.
-    private Task JoinNextRun()
-    {
-        var own = new TaskCompletionSource();
-        if (Interlocked.CompareExchange(ref _next, own.Task, null) is { } joined) return joined;
-        _ = RunAsync(own);
-        return own.Task;
-    }
-
-    private async Task RunAsync(TaskCompletionSource done)
-    {
-        await Interlocked.Exchange(ref _running, done.Task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Volatile.Write(ref _next, null);
-        var run = CatchUpOnceAsync();
-        await run.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        done.SetFromTask(run);
+        await _catchUp.JoinAsync(deadline, stop).ConfigureAwait(false);
     }
 
     // The caller indexes the changes since the saved checkpoint itself if the owners are late, or the cluster has none.
@@ -96,7 +77,7 @@ internal sealed class OpenGeneration
             if (first.Exception?.InnerException is not DynamoException { Code: FailureCodes.Forbidden })
                 await first.ConfigureAwait(false);
             else if (await Task.WhenAny(owners, _client.PauseAsync(_client.Timeout, stop.Token)).ConfigureAwait(false) != owners)
-                throw NotCaughtUp();
+                throw _catchUp.NotCaughtUp();
         }
         finally
         {
@@ -109,7 +90,4 @@ internal sealed class OpenGeneration
         var host = new ApplicationHost(_client, Definition);
         return new IndexFollower(_client, Definition, host, new(Definition, host)).FollowAsync(applied: null, stop);
     }
-
-    private DynamoUnavailableException NotCaughtUp() =>
-        DynamoUnavailableException.IndexNotReady($"the index {Definition} has not caught up within the timeout");
 }

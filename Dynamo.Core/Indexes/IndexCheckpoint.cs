@@ -11,7 +11,7 @@ public enum IndexState
     /// <summary>It was caught up within the last 30 seconds.</summary>
     Current,
 
-    /// <summary>Lookups are served, but may miss the writes of the last 30 seconds or more.</summary>
+    /// <summary>It lacks the writes of the last 30 seconds or more, so a lookup first catches up.</summary>
     Behind,
 }
 
@@ -77,6 +77,12 @@ internal sealed record IndexCheckpoint(string Cursor, string? Origin, long? Keys
 
     public long? LagMs(long nowMs) => CaughtUpMs is { } at ? Math.Max(0, nowMs - at) : null;
 
-    public IndexState StateAt(long nowMs) =>
-        !IsComplete ? IndexState.Building : LagMs(nowMs) > BehindAfterMs ? IndexState.Behind : IndexState.Current;
+    /// <summary>Whether an index that was caught up at that time is still current.</summary>
+    public static bool IsRecent(long caughtUpMs, long nowMs) => nowMs - caughtUpMs <= BehindAfterMs;
+
+    public IndexState StateAt(long nowMs)
+    {
+        if (!IsComplete) return IndexState.Building;
+        return CaughtUpMs is not { } at || IsRecent(at, nowMs) ? IndexState.Current : IndexState.Behind;
+    }
 }

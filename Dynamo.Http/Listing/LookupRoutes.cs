@@ -20,6 +20,10 @@ internal sealed class LookupRoutes(NodeAccess node)
         new("unreadable", ParameterPlace.Query, typeof(bool),
             "true, in place of `term`: the values that the index cannot read."),
         new("catch-up", ParameterPlace.Query, typeof(bool), "true: wait until the index has all earlier writes."),
+        RequestOptions.AllowStale with
+        {
+            Description = "true: read an index that is behind without catching up, and mark the response.",
+        },
         .. QueryRoutes.Range, .. RequestOptions.Timeout,
     ];
 
@@ -30,12 +34,14 @@ internal sealed class LookupRoutes(NodeAccess node)
         new("GET", "/buckets/{bucket}/indexes/{index}", "findByIndex", "keys", "Finds keys by a declared index", FindAsync)
         {
             Description = "Matches come in the order of the index's sort field, and bounds are written like that field. "
-                + "While the index is incomplete, the request waits for its timeout, and fails with 503 and the code "
-                + "index-not-ready. Any page may be short or empty: only a missing `next` ends the lookup.",
+                + "An index that is behind first catches up. If it is still behind or incomplete at the timeout, the "
+                + "request fails with 503 and the code index-not-ready. "
+                + "Any page may be short or empty: only a missing `next` ends the lookup.",
             Parameters = [.. Names.Index, .. Options],
             Answers =
             [
-                new(200, "A page of matches.", typeof(QueryDocument), MediaTypes.Json), Failures.NoIndex, .. Failures.Request
+                new(200, "A page of matches.", typeof(QueryDocument), MediaTypes.Json) { Headers = [ResponseHeaders.Stale] },
+                Failures.NoIndex, .. Failures.Request,
             ],
         },
     ];
@@ -59,6 +65,7 @@ internal sealed class LookupRoutes(NodeAccess node)
             Descending = text.Flag("descending"),
             Limit = text.Number("limit", 1, PageMerge.MaxKeys),
             CatchUp = text.Flag("catch-up"),
+            AllowStale = text.Flag("allow-stale"),
             Timeout = RequestOptions.TimeoutOf(text),
             Party = text.Party,
         };

@@ -19,6 +19,7 @@ public sealed class IndexTests(HttpNode node) : IClassFixture<HttpNode>
 
         Assert.Equal("c2 c1 c3", await FindAsync("term=Oslo&descending=true&catch-up=true"));
         Assert.Equal("c1", await FindAsync("term=Oslo&below=12"));
+        Assert.Equal("c1", await FindAsync("term=Oslo&below=12&allow-stale=true"));
         Assert.Equal(("c2", ""), (await FindAsync("term=1.10"), await FindAsync("term=1.1")));
         Assert.Equal("c3", await FindAsync("unreadable=true"));
         var next = (await node.GetAsync($"{index}?term=Oslo&limit=2")).Json.GetProperty("next");
