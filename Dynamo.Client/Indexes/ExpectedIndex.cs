@@ -27,8 +27,7 @@ internal sealed record ExpectedIndex(string Bucket, string Name, IndexDeclaratio
         if (!IsSameField(Declaration.Path, actual.Path) || actual.IgnoresCase != Declaration.IgnoresCase) return false;
         // A program that declares no sort field relies on no order.
         if (Declaration.SortPath is null) return true;
-        if (!IsSameField(Declaration.SortPath, actual.SortPath)) return false;
-        return Declaration.GivenSortType is null || Declaration.GivenSortType == actual.SortType;
+        return IsSameField(Declaration.SortPath, actual.SortPath) && Declaration.SortType == actual.SortType;
     }
 
     // An operator may have given the index the spelling under which the codec stores the declared member.

@@ -31,7 +31,7 @@ public sealed record IndexDeclaration(string Path)
     /// <summary>The field that orders a term's matches, and allows ranges; null: none.</summary>
     public string? SortPath { get; init; }
 
-    /// <summary>The type of the field at <see cref="SortPath"/>.</summary>
+    /// <summary>The type of the field at <see cref="SortPath"/>. A declaration with a sort path must set it.</summary>
     public IndexSortType SortType
     {
         get => GivenSortType ?? IndexSortType.Text;
@@ -39,7 +39,7 @@ public sealed record IndexDeclaration(string Path)
     }
 
     /// <summary>Null: <see cref="SortType"/> was omitted. Equality treats that as text.</summary>
-    internal IndexSortType? GivenSortType { get; private init; }
+    private IndexSortType? GivenSortType { get; init; }
 
     /// <summary>Times may end like "+00", as PostgreSQL writes them. A generation keeps its parser.</summary>
     internal bool ReadsHourOffsets { get; init; }
@@ -62,8 +62,8 @@ public sealed record IndexDeclaration(string Path)
     public override string ToString() =>
         Path + (IgnoresCase ? ", ignoring case" : "") + (SortPath is null ? "" : $", sorted by {SortPath} as {SortWord}");
 
-    /// <summary>An unknown word gives a type that <see cref="Validate()"/> refuses.</summary>
-    internal static IndexSortType SortTypeOf(string? word) => (IndexSortType)Array.IndexOf(SortWords, word ?? SortWords[0]);
+    /// <summary>Null leaves the type unset, and an unknown word gives one that <see cref="Validate()"/> refuses.</summary>
+    internal IndexDeclaration WithSortWord(string? word) => word is null ? this : this with { SortType = SortTypeOf(word) };
 
     /// <returns>Null: the index is dropped, or only a later release can read its declaration.</returns>
     internal static IndexDeclaration? Decode(string text) =>
@@ -80,10 +80,21 @@ public sealed record IndexDeclaration(string Path)
     internal string Encode() =>
         string.Join('\t', Path, IgnoresCase ? "folded" : "exact", SortPath, ReadsHourOffsets ? HourOffsetsWord : SortWord);
 
-    internal Violation? Validate() => Validate(Path, "path", "the path")
-        ?? (!Enum.IsDefined(SortType) ? new("the sort type must be text, number or time", "sortType", "text, number or time")
-        : SortPath is not null ? Validate(SortPath, "sortPath", "the sort path")
-        : SortType != IndexSortType.Text ? new("a sort type needs a sort path", "sortPath") : null);
+    internal Violation? Validate()
+    {
+        const string types = "text, number or time";
+        if (Validate(Path, "path", "the path") is { } badPath) return badPath;
+        if (!Enum.IsDefined(SortType)) return new($"the sort type must be {types}", "sortType", types);
+        if (SortPath is null) return SortType == IndexSortType.Text ? null : new("a sort type needs a sort path", "sortPath");
+        if (Validate(SortPath, "sortPath", "the sort path") is { } badSortPath) return badSortPath;
+        if (GivenSortType is not null) return null;
+        return new(
+            $"the sort path {SortPath} needs a sort type, because as text 10 sorts before 9: "
+            + $"set --sort-type or sortType to {types}",
+            "sortType", types);
+    }
+
+    private static IndexSortType SortTypeOf(string word) => (IndexSortType)Array.IndexOf(SortWords, word);
 
     private static Violation? Validate(string? path, string field, string subject) =>
         Encoding.UTF8.GetBytes(path ?? "") is not { Length: > 0 and <= MaxPathBytes } bytes

@@ -99,12 +99,9 @@ internal sealed class BucketRoutes(NodeAccess node)
     private async Task DeclareAsync(HttpContext http)
     {
         var order = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.IndexOrder, Declaration);
-        await SetAsync(http, new IndexDeclaration(order.Path ?? "")
-        {
-            IgnoresCase = order.IgnoreCase,
-            SortPath = order.SortPath,
-            SortType = IndexDeclaration.SortTypeOf(order.SortType),
-        });
+        var declaration =
+            new IndexDeclaration(order.Path ?? "") { IgnoresCase = order.IgnoreCase, SortPath = order.SortPath };
+        await SetAsync(http, declaration.WithSortWord(order.SortType));
     }
 
     private Task DropAsync(HttpContext http) => SetAsync(http, declaration: null);

@@ -43,7 +43,6 @@ public sealed partial class SchemaTests
         Assert.Contains("'from' must be a number", await RefusalAsync(ByOrders, textBound));
         Assert.Equal(["eve"], await FindAsync("email", ByOrders, query));
         Assert.Equal(["eve"], await FindAsync("email", new("email"), query));
-        Assert.Equal(["eve"], await FindAsync("email", new("email") { SortPath = "orders" }, query));
         Assert.Equal(["eve"], await FindAsync("email", ByOrders with { Path = "Email", SortPath = "Orders" }, query));
         Assert.Equal(["eve"], await FindAsync("another", others[0], query));
 
@@ -95,7 +94,11 @@ public sealed partial class SchemaTests
     [Fact]
     public async Task A_path_in_the_wrong_case_is_reported_until_an_operator_creates_that_index()
     {
-        var declared = new IndexDeclaration(nameof(Account.Email)) { SortPath = nameof(Account.Orders) };
+        var declared = new IndexDeclaration(nameof(Account.Email))
+        {
+            SortPath = nameof(Account.Orders),
+            SortType = IndexSortType.Text,
+        };
         await using var services = await ConnectAsync(node.Cluster, all =>
             all.AddDynamoBucket("cased", DynamoCodec.Document<Account>(), new() { Indexes = { ["email"] = declared } }));
         const string advice = "the codec writes email and not Email, and orders and not Orders";

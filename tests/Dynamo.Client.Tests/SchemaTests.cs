@@ -270,6 +270,7 @@ public sealed partial class SchemaTests(OneNode node) : IClassFixture<OneNode>
             ("b", new() { Linearizable = true, Conflicts = ConflictMode.LastWriteWins }, "cannot be last-write-wins"),
             ("b", new() { Feed = TimeSpan.FromSeconds(1) }, "from 10 seconds"),
             ("b", new() { Indexes = { ["city"] = new("$.city") } }, "joined by dots"),
+            ("b", new() { Indexes = { ["city"] = new("city") { SortPath = "orders" } } }, "needs a sort type"),
         ];
 
         Assert.All(declarations, bad =>

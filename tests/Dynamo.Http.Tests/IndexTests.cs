@@ -63,6 +63,7 @@ public sealed class IndexTests(HttpNode node) : IClassFixture<HttpNode>
     [InlineData("PUT", "/indexes/i", "{}", 400, "the path must have")]
     [InlineData("PUT", "/indexes/i", "{'path':'$.tags[*]'}", 400, "joined by dots")]
     [InlineData("PUT", "/indexes/i", "{'path':'a','sortPath':'b','sortType':'date'}", 400, "text, number or time")]
+    [InlineData("PUT", "/indexes/i", "{'path':'a','sortPath':'b'}", 400, "needs a sort type")]
     [InlineData("PUT", "/indexes/a%20b", "{'path':'a'}", 400, "the name of an index")]
     [InlineData("DELETE", "/indexes/i", "", 404, "no index called i")]
     [InlineData("PATCH", "", "{'ttl':'1h'}", 400, "ttl: unknown field")]

@@ -27,7 +27,7 @@ internal static class IndexCommands
         {
             Description = "The field that orders a term's matches, and allows ranges."
         };
-        var type = new Option<string?>("--sort-type") { Description = "The type of that field. Default: text." }
+        var type = new Option<string?>("--sort-type") { Description = "The type of that field. --sort-path needs it." }
             .AcceptOnlyFromAmong(IndexDeclaration.SortWords);
         const string description = "Declares an index that the cluster keeps, or shows indexes if --path is not given. "
             + "A changed declaration rebuilds the index. See docs/use/indexes.md.";
@@ -38,12 +38,8 @@ internal static class IndexCommands
                 return await ShowAsync(call, (await call.FindFormedAsync()).Contact, names, change: null);
             if (names is not ({ } source, { } index) || call.Get(path) is not { } field)
                 throw new UsageException("a declaration needs a bucket, the index's name and --path");
-            var (contact, change) = await SetAsync(call, source, index, new(field)
-            {
-                IgnoresCase = call.Get(folds),
-                SortPath = call.Get(sort),
-                SortType = IndexDeclaration.SortTypeOf(call.Get(type)),
-            });
+            var declaration = new IndexDeclaration(field) { IgnoresCase = call.Get(folds), SortPath = call.Get(sort) };
+            var (contact, change) = await SetAsync(call, source, index, declaration.WithSortWord(call.Get(type)));
             return await ShowAsync(call, contact, names, change);
         });
     }

@@ -61,7 +61,12 @@ internal sealed class IndexOperator(SimCluster cluster, Workload workload, Rando
 
     private Task DeclareAsync() => _admin.DeclareIndexAsync(
         Contact, IndexUser.Bucket, IndexUser.Name,
-        new("term") { IgnoresCase = random.Next(2) == 0, SortPath = random.GetItems([null, "id", "write", "write"], 1)[0] },
+        new("term")
+        {
+            IgnoresCase = random.Next(2) == 0,
+            SortPath = random.GetItems([null, "id", "write", "write"], 1)[0],
+            SortType = IndexSortType.Text,
+        },
         Timeout);
 
     private async Task DropEntriesAsync() =>
