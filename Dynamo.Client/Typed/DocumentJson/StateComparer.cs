@@ -167,8 +167,18 @@ internal sealed class StateComparer
         if (layout.Kind == StateKind.Memory) return CompareElements(ElementsOfMemory(original), ElementsOfMemory(copy));
         // A default ImmutableArray or ArraySegment throws when it is enumerated.
         if (layout.Type.IsValueType && StateLayouts.IsFramework(layout.Type) && original.Equals(copy)) return null;
+        if (!HaveEqualComparers(original, copy)) return StateDifference.OtherComparer;
         if (original is IDictionary entries && copy is IDictionary copiedEntries) return CompareEntries(entries, copiedEntries);
         return CompareElements((IEnumerable)original, (IEnumerable)copy);
+    }
+
+    // A comparer that each instance of a model makes anew is equal to its copy only by its fields.
+    private bool HaveEqualComparers(object original, object copy)
+    {
+        var comparer = CollectionComparers.Of(original);
+        var copied = CollectionComparers.Of(copy);
+        if (Equals(comparer, copied)) return true;
+        return comparer?.GetType() == copied?.GetType() && Compare(comparer, copied) is null;
     }
 
     // A handler that belongs to the model updates its state, so the copy needs it as often as the original has it.
