@@ -7,7 +7,7 @@ namespace Dynamo.Simulation.Tests.Indexes;
 public sealed class SliceTests
 {
     [Fact]
-    public void A_lookup_needs_only_its_term_and_its_records() => Run(
+    public void Lookups_share_one_read_of_the_cursor() => Run(
         s =>
         {
             var index = new IndexStage(s, isDeclared: true);
@@ -20,9 +20,9 @@ public sealed class SliceTests
             s.Cluster.World.Arrived += (_, message) =>
                 cursorReads += (message as ClientBatch)?.Requests.Count(request => request is GetRequest && request.Key == cursor) ?? 0;
 
-            Assert.Equal("ada", reader.Find());
+            for (var lookup = 0; lookup < 10; lookup++) Assert.Equal("ada", reader.Find());
 
-            Assert.Equal(0, cursorReads);
+            Assert.Equal(1, cursorReads);
         });
 
     [Fact]
