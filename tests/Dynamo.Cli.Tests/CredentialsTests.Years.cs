@@ -254,11 +254,13 @@ public sealed partial class CredentialsTests
         Assert.Null(FaultOfNode());
     }
 
-    [Fact]
-    public void A_folder_of_release_0_13_is_listed_renewed_and_revoked_from()
+    [Theory]
+    [InlineData("e7b86950")]
+    [InlineData("a6fdea25")]
+    public void The_folder_of_a_former_release_is_listed_renewed_and_revoked_from(string release)
     {
         Directory.Delete(_folder.Path, recursive: true);
-        Versions.Unpack("e7b86950/credentials.tar.gz", At("authority.pem"));
+        Versions.Unpack($"{release}/credentials.tar.gz", At("authority.pem"));
         var (shop, gone) = (Certificate("clients", "shop"), Certificate("clients", "gone"));
         // On the day after the folder was made, whatever the date is now.
         var then = new DateTimeOffset(shop.NotBefore).AddDays(1);

@@ -15,6 +15,8 @@ public sealed partial class OldStoreTests
     [Theory]
     [InlineData("a67d416f/ballots", "stopped")]
     [InlineData("a67d416f/ballots", "killed")]
+    [InlineData("a6fdea25/ballots", "stopped")]
+    [InlineData("a6fdea25/ballots", "killed")]
     public async Task The_open_proposal_of_a_former_version_is_committed(string kept, string store)
     {
         Versions.Unpack($"{kept}/{store}.tar.gz", _folder.At("n1/store.db"));
@@ -30,6 +32,7 @@ public sealed partial class OldStoreTests
 
     [Theory]
     [InlineData("a67d416f/ballots")]
+    [InlineData("a6fdea25/ballots")]
     public async Task The_linearizable_bucket_in_the_backup_of_a_former_version_restores(string kept)
     {
         using var node = await StartAsync("n1", "");
