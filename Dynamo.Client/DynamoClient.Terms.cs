@@ -1,4 +1,3 @@
-using Dynamo.Client.Typed;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;
@@ -46,9 +45,10 @@ public sealed partial class DynamoClient
     private long ChooseTtlMs(DynamoKey key, ExpiryRule rule, TimeSpan remaining)
     {
         var bucketTtl = TtlOf(key.Bucket);
+        var remainingMs = (long)remaining.TotalMilliseconds;
         var isRenewed = rule == ExpiryRule.Extend && bucketTtl > TimeSpan.Zero;
-        if (remaining == KeptMetadata.MinTtl && !isRenewed)
+        if (remainingMs == BucketOptions.MinTtlMs && !isRenewed)
             throw new DynamoConditionException("the value is about to expire", DynamoContext.None) { RetryAfter = remaining };
-        return rule.Choose((long)remaining.TotalMilliseconds, (long)bucketTtl.TotalMilliseconds);
+        return rule.Choose(remainingMs, (long)bucketTtl.TotalMilliseconds);
     }
 }

@@ -6,8 +6,6 @@ namespace Dynamo.Client.Typed;
 /// <summary>The metadata that an update carries over from the siblings that it replaces.</summary>
 internal static class KeptMetadata
 {
-    public static readonly TimeSpan MinTtl = TimeSpan.FromMilliseconds(BucketOptions.MinTtlMs);
-
     /// <summary>Adds the stored content type and encoding where the settings name none.</summary>
     public static RequestSettings WithContent(RequestSettings settings, IReadOnlyList<ValueMetadata> siblings)
     {
