@@ -146,9 +146,11 @@ public sealed class Cli : IDisposable
     }
 
     /// <summary>TERM, STOP, CONT.</summary>
+    /// <param name="process">A negative number names a process group.</param>
     public static void Signal(int process, string signal)
     {
-        using var kill = Process.Start("kill", [$"-{signal}", $"{process}"]);
+        // Without "--", procps reads only the first digit of a negative number, and -1 means all processes.
+        using var kill = Process.Start("kill", [$"-{signal}", "--", $"{process}"]);
         kill.WaitForExit();
         Assert.Equal(0, kill.ExitCode);
     }
