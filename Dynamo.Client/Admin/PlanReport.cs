@@ -157,9 +157,10 @@ public sealed class PlanReport
     /// <summary>Applies the guards of `dynamo admin commit`, which <see cref="DynamoAdmin.CommitAsync"/> does not apply.</summary>
     /// <param name="reviewedId">The <see cref="Id"/> that an operator has reviewed. The removal of a live node needs it.</param>
     /// <param name="acceptsShortfall">The operator accepts the <see cref="Shortfall"/>.</param>
+    /// <param name="acceptsLoss">The operator accepts the risk to the buckets in <see cref="MayLoseWrites"/>.</param>
     /// <returns>Null: the plan may be committed.</returns>
-    public string? WhyNotCommit(string? reviewedId = null, bool acceptsShortfall = false) =>
-        ObjectionTo(reviewedId, acceptsShortfall, acceptsLoss: false)?.Reason;
+    public string? WhyNotCommit(string? reviewedId = null, bool acceptsShortfall = false, bool acceptsLoss = false) =>
+        ObjectionTo(reviewedId, acceptsShortfall, acceptsLoss)?.Reason;
 
     /// <inheritdoc cref="WhyNotCommit" path="/param"/>
     internal (CommitGuard Guard, string Reason)? ObjectionTo(string? reviewedId, bool acceptsShortfall, bool acceptsLoss)

@@ -62,6 +62,7 @@ public sealed class MemberChangeTests
 
             Assert.Equal(isLoss, plan.MayLoseWrites.Contains(Workload.Plain));
             Assert.Equal(isLoss, plan.WhyNotCommit(plan.Id, acceptsShortfall: true) is not null);
+            Assert.Null(plan.WhyNotCommit(plan.Id, acceptsShortfall: true, acceptsLoss: true));
             var status = run.Await(admin.StatusAsync(run.Nodes[0].Address, Timeout));
             Assert.Equal(isLoss, status.Warnings.Contains(PossibleLoss.Warning));
         });
