@@ -12,7 +12,7 @@ namespace Dynamo.Simulation.Tests.Indexes;
 /// <summary>Lookups in an index that has not been caught up for more than 30 seconds.</summary>
 public sealed class BehindTests
 {
-    private const int SecondsUntilBehind = 40;
+    private const int SecondsUntilBehind = BehindCourse.SecondsUntilBehind;
 
     [Fact]
     public void A_lookup_first_catches_up() => Run(s =>

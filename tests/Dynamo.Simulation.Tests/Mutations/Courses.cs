@@ -79,6 +79,7 @@ internal static class Courses
         ["ExpiriesCountAsWrites"] = new(Rule.RestoreHolds, MergeCourse.Options, MergeCourse.MergeSalvage),
         ["ConcurrentWritesHidden"] = new(Rule.RestoreHolds, MergeCourse.Options, MergeCourse.MergeSalvage),
         ["BucketsInUseFenced"] = new(Rule.Available, FenceCourses.Options, FenceCourses.MergeIntoBucketInUse),
+        ["CheckpointsLackTimes"] = new(Rule.TrueLookups, new(Nodes: 3), BehindCourse.LookUpWithoutFollower),
         ["DeadFencesStay"] = new(Rule.Available, FenceCourses.Options, FenceCourses.KillRestoreAfterWrongClock),
         ["FencesStayAtContact"] = new(Rule.TrueLookups, FenceCourses.Options, FenceCourses.DropEntriesThroughCutOffNode),
         ["RefillsSkipIncoming"] = new(Rule.StrictQuorums, MoveCourses.OptionsOf(3, joiners: 1), MoveCourses.LoseDiskBesideJoiner),

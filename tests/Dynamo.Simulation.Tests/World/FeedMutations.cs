@@ -3,6 +3,7 @@ using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 using Dynamo.Tests.Checker;
 
@@ -68,9 +69,18 @@ internal sealed class FeedMutations(SimWorld world, string name, Func<SimNode?> 
                         reply => reply is GetReply { Values: [] } got ? got with { Values = [new byte[1]] } : reply),
                 ],
             },
+            (WireMutation.CheckpointsLackTimes, ClientReplies batch) when name == Indexes.IndexUsers.Finder =>
+                batch with { Replies = [.. batch.Replies.Select(WithoutCatchUpTime)] },
             (_, FeedPolled polled) => Received(polled),
             _ => message,
         };
+    }
+
+    private static ClientReply WithoutCatchUpTime(ClientReply reply)
+    {
+        if (reply is not GetReply { Metadata: { Values: [{ Content.Type: { } type } value] } metadata } got) return reply;
+        var content = ContentHeaders.Of(type.Replace("caught-up=", "other=", StringComparison.Ordinal), null);
+        return got with { Metadata = metadata with { Values = [value with { Content = content }] } };
     }
 
     private FeedPolled Received(FeedPolled polled) => world.Mutation switch

@@ -248,6 +248,9 @@ public enum WireMutation
     /// <summary>A lookup finds a complete checkpoint where its index has none.</summary>
     UnbuiltIndexesServe,
 
+    /// <summary>A lookup does not see when its index was last caught up.</summary>
+    CheckpointsLackTimes,
+
     /// <summary>Members vouch for the partitions in which they hold hints too.</summary>
     VouchesHideHints,
 
