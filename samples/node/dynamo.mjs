@@ -8,6 +8,14 @@ const UPDATE_ATTEMPTS = 20;
 const ACCEPT = 'application/vnd.dynamo.key+json, application/json;q=0.9';
 const siblingsOf = document => (document.values ?? []).map(value => JSON.parse(value)).concat(document.data ?? []);
 
+/** The option that keeps the expiry of what was read. The TTL of a single value is in a header. */
+function remainingTtl(document, response) {
+  if (siblingsOf(document).length === 0) return {};
+  const single = response.headers.get('X-Dynamo-TTL-Ms');
+  const ttls = single ? [Number(single)] : (document.metadata ?? [{}]).map(metadata => metadata.ttlMs);
+  return { ttl: ttls.every(Boolean) ? `${Math.max(1000, ...ttls)}ms` : 'never' };
+}
+
 export class DynamoError extends Error {
   constructor({ status, code, field, detail, mayHaveTakenEffect = status >= 500 }) {
     super(detail);
@@ -39,12 +47,12 @@ export class Bucket {
   async update(key, change, options = {}) {
     const readOptions = Object.fromEntries(Object.entries(options).filter(([name]) => READ_OPTIONS.includes(name)));
     for (let attempt = 1; ; attempt++) {
-      const { document, etag } = await this.#read(key, { ...readOptions, 'allow-stale': false });
+      const { document, response } = await this.#read(key, { ...readOptions, 'allow-stale': false });
       const siblings = siblingsOf(document);
-      const headers = siblings.length > 0 ? { 'If-Match': etag } : { 'If-None-Match': '*' };
+      const headers = siblings.length > 0 ? { 'If-Match': response.headers.get('ETag') } : { 'If-None-Match': '*' };
       const value = await change(siblings);
       try {
-        await this.#putUpdate(key, document, options, { body: JSON.stringify(value), headers });
+        await this.#putUpdate(key, remainingTtl(document, response), options, { body: JSON.stringify(value), headers });
         return value;
       } catch (error) {
         if (error.status !== 412 || attempt === UPDATE_ATTEMPTS) throw error;
@@ -124,18 +132,16 @@ export class Bucket {
 
   async #read(key, options) {
     const { response, text } = await this.#send('GET', ['keys', key], options, { allowed: [300, 404] });
-    return { document: JSON.parse(text), etag: response.headers.get('ETag') };
+    return { document: JSON.parse(text), response };
   }
 
-  async #putUpdate(key, document, options, request) {
+  async #putUpdate(key, keptTtl, options, request) {
     try {
       await this.#send('PUT', ['keys', key], { update: true, ...options }, request);
     } catch (error) {
       if (error.field !== 'update') throw error;
       // A node before 0.15.0 does not know the parameter, and gets the remaining TTL.
-      const ttls = (document.metadata ?? []).map(metadata => metadata.ttlMs);
-      const kept = ttls.length > 0 && { ttl: ttls.every(Boolean) ? `${Math.max(1000, ...ttls)}ms` : 'never' };
-      await this.#send('PUT', ['keys', key], { ...kept, ...options }, request);
+      await this.#send('PUT', ['keys', key], { ...keptTtl, ...options }, request);
     }
   }
 

@@ -42,12 +42,12 @@ class Bucket:
         """Stores and returns change(siblings). Starts again if another writer was first."""
         read_options = {name: options[name] for name in READ_OPTIONS if name in options}
         for attempt in range(1, UPDATE_ATTEMPTS + 1):
-            document, etag = self._read(key, {**read_options, "allow-stale": False})
+            document, headers = self._read(key, {**read_options, "allow-stale": False})
             siblings = _siblings(document)
-            condition = {"If-Match": etag} if siblings else {"If-None-Match": "*"}
+            condition = {"If-Match": headers["ETag"]} if siblings else {"If-None-Match": "*"}
             value = change(siblings)
             try:
-                self._put_update(key, document, options, json.dumps(value), condition)
+                self._put_update(key, _remaining_ttl(document, headers), options, json.dumps(value), condition)
                 return value
             except DynamoError as error:
                 if error.status != 412 or attempt == UPDATE_ATTEMPTS:
@@ -104,18 +104,16 @@ class Bucket:
 
     def _read(self, key, options):
         with self._send("GET", ["keys", key], options, allowed=(300, 404)) as response:
-            return json.load(response), response.headers["ETag"]
+            return json.load(response), response.headers
 
-    def _put_update(self, key, document, options, body, condition):
+    def _put_update(self, key, remaining_ttl, options, body, condition):
         try:
             self._send("PUT", ["keys", key], {"update": True, **options}, body, condition).close()
         except DynamoError as error:
             if error.field != "update":
                 raise
             # A node before 0.15.0 does not know the parameter, and gets the remaining TTL.
-            ttls = [metadata.get("ttlMs") for metadata in document.get("metadata", [])]
-            kept = {"ttl": f"{max(1000, *ttls)}ms" if all(ttls) else "never"} if ttls else {}
-            self._send("PUT", ["keys", key], {**kept, **options}, body, condition).close()
+            self._send("PUT", ["keys", key], {**remaining_ttl, **options}, body, condition).close()
 
     def _send(self, method, path, options, body=None, headers=None, allowed=()):
         """Tries each node in turn, but never repeats a write that may have taken effect."""
@@ -148,3 +146,13 @@ class Bucket:
 
 def _siblings(document):
     return [json.loads(value) for value in document.get("values", [])] + document.get("data", [])
+
+
+def _remaining_ttl(document, headers):
+    """The option that keeps the expiry of what was read. The TTL of a single value is in a header."""
+    if not _siblings(document):
+        return {}
+    ttls = [metadata.get("ttlMs") for metadata in document.get("metadata", [{}])]
+    if "X-Dynamo-TTL-Ms" in headers:
+        ttls = [int(headers["X-Dynamo-TTL-Ms"])]
+    return {"ttl": f"{max(1000, *ttls)}ms" if all(ttls) else "never"}
