@@ -1,3 +1,4 @@
+using Dynamo.Client.Proxy;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;
@@ -22,6 +23,30 @@ public sealed partial class DynamoClient
         // Zero means never, so a part of a millisecond must not become zero.
         var ms = (long)(ttl > TimeSpan.Zero ? Math.Ceiling(ttl.TotalMilliseconds) : Math.Floor(ttl.TotalMilliseconds));
         return BucketOptions.ValidateTtl(ms) is { } bad ? throw DynamoBadRequestException.Of(bad) : ms;
+    }
+
+    // Below feature level 0.15.0, a coordinator may be one of 0.14.0. That gives a data type its bucket's TTL or none,
+    // unless the update keeps the expiry. Where the bucket has a TTL, only a read can tell which of the two ends later.
+    private Task<T> UpdateAsync<T>(
+        ResultForm<T> form, DynamoKey key, PutTerms terms, RequestSettings? settings, CancellationToken cancellation)
+    {
+        if (Level >= FeatureLevel.V0150 || settings?.Ttl is not null || terms.Expiry == ExpiryRule.Keep)
+            return SendAsync(terms.Expiry);
+        var isWithoutTtl = Site?.Directory is not null && TtlOf(key.Bucket) == TimeSpan.Zero;
+        return isWithoutTtl ? SendAsync(ExpiryRule.Keep) : ReadAndSendAsync();
+
+        Task<T> SendAsync(ExpiryRule rule) => WriteAsync(
+            form, key, default, isDelete: false, DynamoContext.None, settings, cancellation,
+            rule == terms.Expiry ? terms : terms with { Expiry = rule });
+
+        async Task<T> ReadAndSendAsync()
+        {
+            var (got, error) = await TryGetAsync(key, RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
+            if (got is null) return form.OrThrow(error!);
+            var bucketTtl = TtlOf(key.Bucket);
+            var isExtended = bucketTtl > TimeSpan.Zero && got.DataTtl is { } left && left < bucketTtl;
+            return await SendAsync(isExtended ? ExpiryRule.Set : ExpiryRule.Keep).ConfigureAwait(false);
+        }
     }
 
     // Below feature level 0.15.0, only a condition keeps an update from saving the old value.

@@ -200,8 +200,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     /// <exception cref="DynamoUpdateException">The update does not fit what the key holds.</exception>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public Task<PutResult> ApplyAsync(DynamoKey key, DynamoUpdate update, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        WriteAsync(ResultForm.Put, key, default, isDelete: false, DynamoContext.None, settings, cancellation,
-            NotNull.Of(update).Terms);
+        UpdateAsync(ResultForm.Put, key, NotNull.Of(update).Terms, settings, cancellation);
 
     /// <summary>Closes the client. Requests in flight fail as unanswered.</summary>
     public async ValueTask DisposeAsync()

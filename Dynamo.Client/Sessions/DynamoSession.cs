@@ -68,8 +68,8 @@ public sealed class DynamoSession
 
     /// <summary>Deletes everything that this session has seen of the key; other values stay.</summary>
     /// <remarks>
-    /// A key that the session has not used yet is read first, so its current values are deleted. A data type goes as a
-    /// whole, with the updates that it has had since.
+    /// A key that the session has not used yet is read first, so its current values are deleted. So is a data type,
+    /// which goes as a whole.
     /// </remarks>
     /// <param name="key">At least 1 byte.</param>
     /// <param name="settings">Overrides of the bucket's options for this request.</param>
@@ -82,9 +82,18 @@ public sealed class DynamoSession
         if (!isKnown) await GetAsync(key, RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
         bool holdsData;
         lock (_gate) holdsData = _keys[DynamoClient.Stored(key)].HoldsData;
-        if (holdsData) settings = (settings ?? RequestSettings.Default) with { RemovesData = true };
-        return await SeenAsync(key, _client.DeleteAsync(key, ContextOf(key), settings, cancellation), isFound: false)
-            .ConfigureAwait(false);
+        if (!holdsData) return await DeleteSeenAsync(settings).ConfigureAwait(false);
+        // Below feature level 0.15.0, the delete of a data type fails after an update that it has not read.
+        return await new Conflicts(_clock, cancellation).RunAsync(ReadAndDeleteAsync).ConfigureAwait(false);
+
+        Task<PutResult> DeleteSeenAsync(RequestSettings? asked) =>
+            SeenAsync(key, _client.DeleteAsync(key, ContextOf(key), asked, cancellation), isFound: false);
+
+        async Task<PutResult> ReadAndDeleteAsync()
+        {
+            var got = await GetAsync(key, RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
+            return await DeleteSeenAsync(RequestSettings.Removing(settings, got)).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Updates a value of one of the data types; the next get of this session shows it.</summary>

@@ -36,8 +36,11 @@ public sealed partial class DynamoBucket<T>
             var current = bucket.Resolved(key, got);
             if (!condition(current)) return new(new UpdateOutcome<T>(isWritten: false, current), null);
             var next = mutate(current.Value);
+            var elapsed = _clock.Now - started;
+            if (KeptMetadata.RemainingTtl(got) is { } remaining && remaining <= elapsed)
+                return new(null, new DynamoConditionException("the value has expired since it was read", got.Context));
             var write = KeptMetadata.WithContent(settings, got.Metadata);
-            write = KeptMetadata.WithExpiry(write, got, keepsTtl, _clock.Now - started);
+            write = KeptMetadata.WithExpiry(write, got, keepsTtl, elapsed);
             return await DynamoResult.OfAsync(PutAsync(next, got.Context, write, cancellation)).ConfigureAwait(false);
         }
 

@@ -25,10 +25,15 @@ internal static class KeptMetadata
     public static RequestSettings WithExpiry(RequestSettings settings, GetResult got, bool keepsTtl, TimeSpan elapsed)
     {
         if (!got.IsFound || (settings.Ttl is not null && !keepsTtl)) return settings;
+        return settings with { Ttl = AsTtl(RemainingTtl(got) - elapsed), Expiry = keepsTtl ? ExpiryRule.Keep : ExpiryRule.Extend };
+    }
+
+    /// <summary>The time from the get until the last sibling expires. Null: never, or the key has no value.</summary>
+    public static TimeSpan? RemainingTtl(GetResult got)
+    {
         TimeSpan?[] ttls = [.. got.Metadata.Select(sibling => sibling.Ttl)];
         if (got.Data.Count > 0) ttls = [.. ttls, got.DataTtl];
-        var remaining = ttls.Contains(null) ? null : ttls.Max() - elapsed;
-        return settings with { Ttl = AsTtl(remaining), Expiry = keepsTtl ? ExpiryRule.Keep : ExpiryRule.Extend };
+        return ttls.Contains(null) ? null : ttls.Max();
     }
 
     /// <summary>The TTL that keeps a value's expiry, as far as a put can name it.</summary>

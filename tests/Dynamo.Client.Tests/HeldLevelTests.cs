@@ -1,5 +1,6 @@
 using Dynamo.Client.Admin;
 using Dynamo.Client.DataTypes;
+using Dynamo.Client.Sessions;
 using Dynamo.Client.Typed;
 using Dynamo.Testing;
 
@@ -36,6 +37,12 @@ public sealed class HeldLevelTests
         await Assert.ThrowsAsync<DynamoConditionException>(
             () => dynamo.DeleteAsync("tags", read.Context, RequestSettings.Removing(null, read)));
         Assert.True(await dynamo.RemoveAsync("tags"));
+        Assert.False((await dynamo.GetAsync("tags")).IsFound);
+
+        var session = dynamo.Session();
+        await session.ApplyAsync("tags", DynamoUpdate.Add("own"));
+        await dynamo.ApplyAsync("tags", DynamoUpdate.Add("unseen"));
+        await session.DeleteAsync("tags");
         Assert.False((await dynamo.GetAsync("tags")).IsFound);
 
         async Task<TimeSpan?> TtlAfterUpdateAsync(string bucket, TimeSpan ttl)

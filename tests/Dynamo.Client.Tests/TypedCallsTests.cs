@@ -63,6 +63,14 @@ public sealed partial class TypedCallsTests
     }
 
     [Fact]
+    public async Task An_update_does_not_bring_back_a_value_that_has_expired_since_its_get()
+    {
+        Answer(Expiring(TimeSpan.Zero), Missing);
+        var updated = await Texts.UpdateKeepingTtlAsync("k", text => text + "b", new RequestSettings(Ttl: Hour));
+        Assert.Equal(("b", Hour), (updated.Value, Assert.Single(Script.Writes)!.Ttl));
+    }
+
+    [Fact]
     public async Task An_update_that_names_a_ttl_sets_it()
     {
         Answer(Expiring(Hour));
