@@ -56,8 +56,8 @@ internal sealed class IndexFreshness(DynamoClient client, IndexDefinition index)
         lock (_lock)
         {
             if (KnownState() == IndexState.Current) return IndexState.Current;
-            // A read that has failed may take its whole timeout again.
-            if (_last is { State: null }) return null;
+            // A read that has just failed may take its whole timeout again. An older failure says nothing about now.
+            if (_last is { State: null } && client.Now - _last.At < RefreshInterval + client.Timeout) return null;
         }
         await refresh.WaitAsync(stop).ConfigureAwait(false);
         lock (_lock) return KnownState();

@@ -84,6 +84,23 @@ public sealed class BehindTests
         Assert.DoesNotContain(lookups, lookup => lookup.Error?.Code == FailureCodes.IndexNotReady);
     });
 
+    [Fact]
+    public void A_failure_to_read_the_state_during_an_outage_does_not_outlast_it() => Run(s =>
+    {
+        var index = new IndexStage(s, isDeclared: false);
+        index.CatchUp();
+        s.Wait(10);
+        foreach (var node in s.Nodes[1..]) node.Process.Pause();
+        Assert.ThrowsAny<DynamoException>(() => index.Find());
+        s.Wait(5);
+        foreach (var node in s.Nodes[1..]) node.Process.Resume();
+        s.Wait(10);
+        index.Put("a", 1);
+        s.Wait(SecondsUntilBehind);
+
+        Assert.Equal("a", index.Find());
+    });
+
     private static void KeepOneCopy(FeedStage s, string bucket)
     {
         var options = BucketOptions.Default with { Quorum = new QuorumRules(1, 1, 1) };
