@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Collections.ObjectModel;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -11,6 +12,28 @@ internal static class CollectionComparers
 
     /// <returns>Null: the collection has no comparer, the default one, or the ordinal one.</returns>
     public static object? Of(object collection) => Getters.GetValue(collection.GetType(), GetterOf)(collection);
+
+    /// <summary>
+    /// Whether both collections find their first key in the other case. That tells where the comparer is hidden, as in a
+    /// <see cref="Hashtable"/> or in the keys of a dictionary.
+    /// </summary>
+    public static bool TreatCaseAlike(object original, object copy)
+    {
+        // A list has no comparer, and an application's own class need not implement the search.
+        if (original is IList || !StateLayouts.IsFramework(original.GetType())) return true;
+        var keys = original is IDictionary entries ? entries.Keys : (IEnumerable?)(original as ICollection<string>);
+        var key = keys?.OfType<string>().FirstOrDefault(text => text.Any(char.IsAsciiLetter));
+        if (key is null) return true;
+        var other = key.Any(char.IsAsciiLetterLower) ? key.ToUpperInvariant() : key.ToLowerInvariant();
+        return Contains(original, other) == Contains(copy, other);
+    }
+
+    private static bool Contains(object collection, string key) => collection switch
+    {
+        IDictionary entries => entries.Contains(key),
+        ICollection<string> texts => texts.Contains(key),
+        _ => collection is IEnumerable<string> texts && texts.Contains(key, StringComparer.Ordinal),
+    };
 
     private static Func<object, object?> GetterOf(Type type)
     {

@@ -177,6 +177,7 @@ internal sealed class StateComparer
     {
         var comparer = CollectionComparers.Of(original);
         var copied = CollectionComparers.Of(copy);
+        if (comparer is null && copied is null) return CollectionComparers.TreatCaseAlike(original, copy);
         if (Equals(comparer, copied)) return true;
         return comparer?.GetType() == copied?.GetType() && Compare(comparer, copied) is null;
     }

@@ -27,6 +27,9 @@ public sealed class DocumentComparerTests
         AssertRefused<IReadOnlySet<string>>(new ReadOnlySet<string>(set));
         AssertRefused<ICollection<string>>(set);
         AssertRefused(map);
+        AssertRefused<ICollection<string>>(map.Keys);
+        AssertRefused(new System.Collections.Hashtable(map, AnyCase));
+        AssertRefused(new System.Collections.SortedList(map, AnyCase));
         AssertRefused(new SortedDictionary<string, int>(map, AnyCase));
         AssertRefused(new SortedList<string, int>(map, AnyCase));
         AssertRefused(new ConcurrentDictionary<string, int>(map, AnyCase));
