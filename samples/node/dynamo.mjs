@@ -61,8 +61,8 @@ export class Bucket {
     }
   }
 
-  async increment(key, by = 1n) {
-    await this.#send('POST', ['counters', key], {}, { body: `{"by":${BigInt(by)}}` });
+  async increment(key, by = 1n, options = {}) {
+    await this.#send('POST', ['counters', key], options, { body: `{"by":${BigInt(by)}}` });
   }
 
   /** Returns a BigInt, because JSON.parse would round a counter above 2^53. */

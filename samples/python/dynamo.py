@@ -54,8 +54,8 @@ class Bucket:
                     raise
             time.sleep(random.uniform(0, 0.02 * attempt))
 
-    def increment(self, key, by=1):
-        self._send("POST", ["counters", key], {}, json.dumps({"by": by})).close()
+    def increment(self, key, by=1, **options):
+        self._send("POST", ["counters", key], options, json.dumps({"by": by})).close()
 
     def counter(self, key):
         with self._send("GET", ["counters", key], {}, allowed=(404,)) as response:

@@ -22,11 +22,14 @@ public sealed partial class DataCommandsTests
         Assert.Equal("application/json", stored.Metadata[0].ContentType);
         await dynamo.RemoveAsync(key);
         Assert.Equal("1 pear\n", await CartAsync("pear"));
+        await dynamo.OverwriteAsync(key, """{"lines":{}}"""u8.ToArray(), new(Ttl: TimeSpan.FromHours(1)));
+        Assert.Equal("1 plum\n", await CartAsync("plum"));
+        Assert.NotNull((await dynamo.GetAsync(key)).Metadata[0].Ttl);
 
         async Task<string> CartAsync(string item, [CallerFilePath] string here = "")
         {
             var sample = Path.GetFullPath($"{here}/../../../samples/python/cart.py");
-            var ran = await nodes.Cli.PasteAsync($"no_proxy='*' DYNAMO_URL={node} python3 '{sample}' zoë/1 {item}");
+            var ran = await nodes.Cli.PasteAsync($"no_proxy='*' DYNAMO_URL={node} python3 -B '{sample}' zoë/1 {item}");
             Assert.True(ran.Status == 0, ran.Errors);
             return ran.Output;
         }
