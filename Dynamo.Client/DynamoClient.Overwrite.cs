@@ -1,5 +1,6 @@
 using Dynamo.Client.Proxy;
 using Dynamo.Core.Membership;
+using Dynamo.Protocol;
 
 namespace Dynamo.Client;
 
@@ -93,6 +94,22 @@ public sealed partial class DynamoClient
     // Who has copied the value makes no difference to the write.
     private static RequestSettings KindOf(RequestSettings? settings) =>
         settings is { OwnsValue: true } ? settings with { OwnsValue = false } : settings ?? RequestSettings.Default;
+
+    // An earlier remove would take the update with it, so the update waits for that. It is sent outside its turn, or the
+    // updates of a hot key would never overlap again.
+    private Task<T> ApplyInOrderAsync<T>(
+        ResultForm<T> form, DynamoKey key, PutTerms terms, RequestSettings? settings, CancellationToken cancellation)
+    {
+        return _turns.IsBusy(key) ? WaitAndApplyAsync() : UpdateAsync(form, key, terms, settings, cancellation);
+
+        async Task<T> WaitAndApplyAsync()
+        {
+            var nothing = Task.FromResult(new DynamoResult<PutTerms>(terms, null));
+            var turn = await InTurnAsync(key, kind: nameof(ApplyAsync), _ => nothing, settings, cancellation).ConfigureAwait(false);
+            if (!turn.IsDone) return form.OrThrow(turn.Error);
+            return await UpdateAsync(form, key, terms, settings, cancellation).ConfigureAwait(false);
+        }
+    }
 
     // The caller's task ends with its cancellation. A write that was sent keeps its turn until the response, because the
     // next call's read must see it.

@@ -44,5 +44,5 @@ public sealed partial class DynamoClient
     /// <summary>As <see cref="ApplyAsync"/>, with the failure in the result.</summary>
     /// <inheritdoc cref="ApplyAsync" path="/param"/>
     public Task<DynamoResult<PutResult>> TryApplyAsync(DynamoKey key, DynamoUpdate update, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        UpdateAsync(ResultForm.TryPut, key, NotNull.Of(update).Terms, settings, cancellation);
+        ApplyInOrderAsync(ResultForm.TryPut, key, NotNull.Of(update).Terms, settings, cancellation);
 }

@@ -200,7 +200,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     /// <exception cref="DynamoUpdateException">The update does not fit what the key holds.</exception>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public Task<PutResult> ApplyAsync(DynamoKey key, DynamoUpdate update, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        UpdateAsync(ResultForm.Put, key, NotNull.Of(update).Terms, settings, cancellation);
+        ApplyInOrderAsync(ResultForm.Put, key, NotNull.Of(update).Terms, settings, cancellation);
 
     /// <summary>Closes the client. Requests in flight fail as unanswered.</summary>
     public async ValueTask DisposeAsync()

@@ -12,6 +12,12 @@ internal sealed class KeyTurns(ClientClock clock)
     private readonly Lock _gate = new();
     private readonly Dictionary<DynamoKey, BusyKey> _busy = [];
 
+    /// <summary>Whether an operation on the key runs.</summary>
+    public bool IsBusy(DynamoKey key)
+    {
+        lock (_gate) return _busy.ContainsKey(key);
+    }
+
     /// <param name="key">The key.</param>
     /// <param name="kind">
     /// Writes of an equal kind that wait next to each other get the result of the last one, and only that one runs. If
