@@ -49,7 +49,7 @@ public static class ItemDeletes
         var subject = part == 0 ? $"'{field}'" : $"part {part + 1} of '{field}'";
         throw DynamoBadRequestException.Of(new(
             $"nothing was deleted: {subject} is no encoded {encoding}, so it does not compare with sort keys such as "
-            + $"'{stored}': encode it as they are (docs/use/queries.md)",
+            + $"'{stored}': encode it as they are, in .NET by DynamoSortKey.FromNumber or FromTime (docs/use/queries.md)",
             field));
     }
 

@@ -90,7 +90,7 @@ public sealed record IndexDeclaration(string Path)
         if (GivenSortType is not null) return null;
         return new(
             $"the sort path {SortPath} needs a sort type, because as text 10 sorts before 9: "
-            + $"set --sort-type or sortType to {types}",
+            + $"set --sort-type, sortType or SortType to {types}",
             "sortType", types);
     }
 

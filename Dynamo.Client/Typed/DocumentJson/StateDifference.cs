@@ -40,9 +40,9 @@ internal sealed record StateDifference(string Reason)
         "a read changes the order of these elements. Use a list, or a set whose order a read reproduces.");
 
     public static readonly StateDifference OtherComparer = new(
-        "a read gives this collection another comparer, so it would match or order its keys differently. Make the " +
-        "member get-only with [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)], or let its setter or " +
-        "constructor copy the elements into a collection with the comparer. Use a list if only the order matters.");
+        "a read gives this collection another comparer, so it would match or order its keys differently. Keep it " +
+        "in a member whose setter copies the elements, as in 'init => field = new(value, comparer)'. Use a list if only " +
+        "the order matters.");
 
     public static readonly StateDifference OtherKey = new(
         "a read does not restore this key. Remove the options' DictionaryKeyPolicy, or use a key that is equal to " +

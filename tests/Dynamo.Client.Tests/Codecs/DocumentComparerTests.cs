@@ -56,6 +56,7 @@ public sealed class DocumentComparerTests
     public void Each_cure_keeps_the_comparer()
     {
         Assert.Contains("EVE", Copy(new PopulatedTeam { Blocked = { "Eve" } }).Blocked);
+        Assert.Contains("EVE", Copy(new NamedTeam("red") { Blocked = ["Eve"] }).Blocked);
         Assert.Contains("Bob", Copy(new CopyingTeam(["Eve"], 3)).Blocked);
     }
 
@@ -80,6 +81,11 @@ public sealed class DocumentComparerTests
     private sealed class Team
     {
         public HashSet<string> Blocked { get; set; } = new(AnyCase);
+    }
+
+    private sealed record NamedTeam(string Name)
+    {
+        public HashSet<string> Blocked { get; init => field = new(value, AnyCase); } = new(AnyCase);
     }
 
     private sealed class PopulatedTeam
