@@ -81,7 +81,8 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
         (KeyKind.Register, Verb.Update) => true,
         (_, Verb.Update) => false,
         (KeyKind.Set, Verb.Retract) => write.Saw.Contains(value.Number),
-        (_, Verb.Retract) or (>= KeyKind.Counter, Verb.Remove) => value.Start <= LatestEffect(write),
+        (_, Verb.Retract) => value.Start <= LatestEffect(write),
+        (_, Verb.Remove) when key.IsTyped => value.Start <= LatestEffect(write),
         (_, Verb.Overwrite or Verb.Remove or Verb.PutIfPresent or Verb.Drop) or (KeyKind.Flag or KeyKind.Register, _) =>
             value.Start <= write.End && !value.Follows(write),
         _ => write.Saw.Contains(value.Number),
