@@ -69,7 +69,7 @@ public sealed partial class DynamoAdmin
     /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="DynamoBadRequestException">The options are invalid.</exception>
     /// <exception cref="DynamoUnavailableException">
-    /// The contact did not answer, concurrent changes kept winning, or a shorter TTL reached fewer than half of the members.
+    /// The contact did not answer, concurrent changes kept winning, or a new TTL reached fewer than half of the members.
     /// </exception>
     public Task<ChangedBucket> ChangeBucketAsync(
         NodeAddress contact, string bucket, Func<BucketOptions, BucketOptions> change, TimeSpan timeout,

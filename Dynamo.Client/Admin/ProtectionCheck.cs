@@ -23,13 +23,14 @@ internal sealed class ProtectionCheck(NodeQuestions nodes, TimeSpan timeout, Can
         if (Protection.WhyUnknown(merged, heard) is { } doubt) throw new DynamoUnavailableException(doubt);
     }
 
-    /// <summary>Checks a patch. Only one that shortens the TTL needs half of the members.</summary>
+    /// <summary>Checks a patch. Any new TTL but "never" needs half of the members, because the others may know a longer one.</summary>
     /// <inheritdoc cref="RequireUnprotectedAsync" path="/exception"/>
     public async Task RequireAllowedAsync(ClusterDirectory contact, BucketPatch patch)
     {
         if (!Protection.SetsTtl(patch)) return;
         var (merged, heard) = await MergeAsync(contact).ConfigureAwait(false);
-        if (!Protection.ShortensTtl(merged, patch, contact.Defaults)) return;
+        var known = merged.OptionsOf(patch.Bucket, contact.Defaults);
+        if (patch.Over(known).TtlMs == known.TtlMs) return;
         if (Protection.WhyNot(merged, patch, contact.Defaults) is { } refusal) throw new DynamoBadRequestException(refusal);
         if (Protection.WhyUnknown(merged, heard) is { } doubt) throw new DynamoUnavailableException(doubt);
     }

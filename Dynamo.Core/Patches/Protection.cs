@@ -24,7 +24,7 @@ internal static class Protection
     public static bool SetsTtl(BucketPatch patch) =>
         BucketOption.Fields.Any(option => option.Type == OptionType.Ttl && patch[option] > 0);
 
-    public static bool ShortensTtl(ClusterState state, BucketPatch patch, BucketOptions defaults)
+    private static bool ShortensTtl(ClusterState state, BucketPatch patch, BucketOptions defaults)
     {
         var before = state.OptionsOf(patch.Bucket, defaults);
         var ttlMs = patch.Over(before).TtlMs;

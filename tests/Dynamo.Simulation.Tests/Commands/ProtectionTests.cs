@@ -105,14 +105,14 @@ public sealed class ProtectionTests
     });
 
     [Fact]
-    public void One_member_can_keep_or_lengthen_a_TTL_and_end_a_protection() => Run(stage =>
+    public void One_member_can_keep_or_remove_a_TTL_and_end_a_protection_but_sets_no_other_TTL() => Run(stage =>
     {
         stage.SetTtl(stage.First, HourMs);
         stage.Protect(stage.First, true);
         stage.Run.Kill(stage.Run.Nodes[1..]);
 
         Assert.Equal(HourMs, stage.SetTtl(stage.First, HourMs).TtlMs);
-        Assert.Equal(2 * HourMs, stage.SetTtl(stage.First, 2 * HourMs).TtlMs);
+        Assert.Throws<DynamoUnavailableException>(() => stage.SetTtl(stage.First, 2 * HourMs));
         Assert.Equal(0, stage.SetTtl(stage.First, 0).TtlMs);
         stage.Protect(stage.First, false);
 
