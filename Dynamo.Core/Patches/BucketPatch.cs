@@ -93,11 +93,13 @@ internal sealed record BucketPatch(string Bucket)
         if (state.Links.Holds(at.Site, Bucket)) return null;
         var before = state.OptionsOf(Bucket, at.Defaults);
         var after = Over(before);
-        if (after.TtlMs == before.TtlMs && after.Conflicts == before.Conflicts) return null;
+        var changesFields = after.TtlMs != before.TtlMs || after.Conflicts != before.Conflicts;
+        // These would not reach the other sites now, and would replace their settings once this site holds the bucket.
+        var setsRegisters = (this[BucketOption.Protected] ?? this[BucketOption.Feed]) is not null;
+        if (!changesFields && !setsRegisters) return null;
         string[] holders = [.. state.Links.PeersOf(at.Site).Where(peer => state.Links.Holds(peer, Bucket))];
         if (holders.Length == 0) return null;
-        return $"bucket {Bucket} stays in {string.Join(", ", holders)}, and linked data centres share --ttl and --conflicts: "
-            + "set them there";
+        return $"bucket {Bucket} stays in {string.Join(", ", holders)}: set --ttl, --conflicts, --protected and --feed there";
     }
 
     private (ClusterState State, string? Refused) SetSites(ClusterState state, string self, ImmutableArray<string> sites)

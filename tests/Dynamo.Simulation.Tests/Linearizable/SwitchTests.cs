@@ -302,8 +302,13 @@ public sealed class SwitchTests
         sites.Finish(sites.East.Admin.PatchBucketAsync(sites.East.Contact, On, TwoSites.Limit));
         sites.Wait(5);
 
-        Assert.All([ttl, conflicts], patch => Assert.Equal(
-            "bucket names stays in east, and linked data centres share --ttl and --conflicts: set them there",
+        BucketPatch[] registers =
+        [
+            new BucketPatch(Bucket).With(BucketOption.Protected, 1), new BucketPatch(Bucket).With(BucketOption.Protected, 0),
+            new BucketPatch(Bucket).With(BucketOption.Feed, 3_600_000),
+        ];
+        Assert.All([ttl, conflicts, .. registers], patch => Assert.Equal(
+            "bucket names stays in east: set --ttl, --conflicts, --protected and --feed there",
             Assert.Throws<DynamoBadRequestException>(() => PatchInWest(patch)).Message));
         PatchInWest(readQuorum);
         sites.Wait(5);
