@@ -16,7 +16,7 @@ public static class ItemDeletes
     /// <param name="cancellation">Stops the call. Deletes in flight may still take effect.</param>
     /// <returns>The number of items deleted.</returns>
     /// <exception cref="DynamoBadRequestException">
-    /// The query is invalid, the prefix or a bound is empty, or the first item's sort key is an encoded number or time
+    /// The query is invalid, the prefix or a bound is empty, or an item's sort key is an encoded number or time
     /// and a bound is neither that encoding nor its beginning.
     /// </exception>
     /// <exception cref="DynamoException">
@@ -35,20 +35,27 @@ public static class ItemDeletes
         RefuseEmpty("below", query.Below);
         var fresh = RequestSettings.Fresh(settings);
         RefuseMismatch(query, await SortBounds.ReadFirstAsync(client, query, fresh, cancellation).ConfigureAwait(false));
-        var items = client.QueryAsync(query, fresh, cancellation);
+        var items = client.QueryAsync(query, fresh, cancellation).Select(Checked);
         return await DeleteAsync(client, items, settings, cancellation).ConfigureAwait(false);
+
+        // The collection's first item may have another shape than those in the range.
+        DynamoItem Checked(DynamoItem item)
+        {
+            RefuseMismatch(query, item.Sort);
+            return item;
+        }
     }
 
     /// <param name="query">Selects the items to delete.</param>
-    /// <param name="first">The sort key that the bounds must fit; null: there is none.</param>
+    /// <param name="sort">The sort key that the bounds must fit; null: there is none.</param>
     /// <exception cref="DynamoBadRequestException">A bound is in another encoding.</exception>
-    internal static void RefuseMismatch(DynamoQuery query, DynamoSortKey? first)
+    internal static void RefuseMismatch(DynamoQuery query, DynamoSortKey? sort)
     {
-        if (first is not { } stored) return;
+        if (sort is not { } stored) return;
         if (SortBounds.Mismatches(query, stored).FirstOrDefault() is not var (field, part, encoding)) return;
         var subject = part == 0 ? $"'{field}'" : $"part {part + 1} of '{field}'";
         throw DynamoBadRequestException.Of(new(
-            $"nothing was deleted: {subject} is no encoded {encoding}, so it does not compare with sort keys such as "
+            $"{subject} is no encoded {encoding}, so it does not compare with sort keys such as "
             + $"'{stored}': encode it as they are, in .NET by DynamoSortKey.FromNumber or FromTime (docs/use/queries.md)",
             field));
     }

@@ -53,6 +53,12 @@ internal sealed class RangeOptions(SortTypeOption type)
         ParseResult parsed, DynamoClient dynamo, DynamoQuery query, RequestSettings settings, CancellationToken cancellation)
     {
         var first = await SortBounds.ReadFirstAsync(dynamo, query, settings, cancellation);
-        return first is { } stored ? SortMismatch.AdviceFor(query, type.Of(parsed), stored) : null;
+        var types = type.Of(parsed);
+        if (first is not { } stored || SortMismatch.AdviceFor(query, types, stored) is not { } advice) return null;
+        if (types is []) return advice;
+        // The collection may begin with an item of another shape, which the typed bounds leave out.
+        var selected = await dynamo.QueryAsync(query with { Limit = 1, Descending = false }, settings, cancellation)
+            .FirstOrDefaultAsync(cancellation);
+        return selected is null ? advice : SortMismatch.AdviceFor(query, types, selected.Sort);
     }
 }

@@ -86,11 +86,10 @@ internal sealed class QueryRoutes(NodeAccess node)
         var query = QueryOf(http, text, text.SortKey("prefix"));
         var settings = RequestSettings.Fresh(RequestOptions.Of(text));
         var page = await ReadPageAsync(http, text, query, settings);
-        // A later page is judged by its own first item, since the collection's lies behind the earlier pages' tombstones.
-        var first = string.IsNullOrEmpty(text.Text("after"))
-            ? await SortBounds.ReadFirstAsync(node.Client, query, settings, http.RequestAborted)
-            : page.Items.Select(item => item.Key.Sort).FirstOrDefault();
-        ItemDeletes.RefuseMismatch(query, first);
+        foreach (var item in page.Items) ItemDeletes.RefuseMismatch(query, item.Sort);
+        // A wrong bound may also select nothing. Behind a later page, the collection's first item lies beyond tombstones.
+        if (string.IsNullOrEmpty(text.Text("after")))
+            ItemDeletes.RefuseMismatch(query, await SortBounds.ReadFirstAsync(node.Client, query, settings, http.RequestAborted));
         var deleted = await ItemDeletes.DeleteAsync(
             node.Client, page.Items.ToAsyncEnumerable(), settings, http.RequestAborted);
         await Answer.JsonAsync(http, new DeletedItemsDocument(deleted, page.Next), HttpJson.Plain.DeletedItemsDocument);

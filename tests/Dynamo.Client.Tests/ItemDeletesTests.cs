@@ -58,6 +58,18 @@ public sealed class ItemDeletesTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task A_first_item_of_another_shape_does_not_turn_the_check_of_the_bounds_off()
+    {
+        foreach (var sort in new[] { "#profile", DynamoSortKey.FromTime(DateTimeOffset.UnixEpoch) })
+            await node.Client.OverwriteAsync(_key with { Sort = sort }, new byte[1]);
+
+        await Assert.ThrowsAsync<DynamoBadRequestException>(
+            () => node.Client.DeleteItemsAsync(new(_key) { From = "1970", Below = "90d" }));
+
+        Assert.Equal(2, await node.Client.QueryAsync(new(_key)).CountAsync());
+    }
+
+    [Fact]
     public async Task An_item_of_a_linearizable_bucket_that_has_changed_since_the_query_is_read_again()
     {
         var (client, script) = ScriptWithItems(1);
