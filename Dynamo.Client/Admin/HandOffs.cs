@@ -35,6 +35,16 @@ internal sealed class HandOffs(ClusterDirectory cluster, IReadOnlyList<NodeTrans
         return holders.Select(node => OnlyCopies.Refusal(node)).FirstOrDefault();
     }
 
+    /// <summary>For a directory in which the plan has not ended.</summary>
+    /// <returns>Null: the plan has not begun, a partition is moving, or all members are up.</returns>
+    public string? WhyPlanStalls()
+    {
+        NodeId[] down = [.. cluster.State.RingMembers.Intersect(cluster.Unreachable).Order()];
+        var isMoving = nodes.SelectMany(node => node.Receiving ?? []).Any(transfer => transfer.Waiting == "");
+        if (cluster.State.Ring.IsSettled || isMoving || down.Length == 0) return null;
+        return $"the plan waits for members that are down: start {NodeNames.Some(down)}, and run the command again";
+    }
+
     // A leaving node may hold hints for any member, and a change of N needs them all.
     private IEnumerable<NodeId> Needed()
     {

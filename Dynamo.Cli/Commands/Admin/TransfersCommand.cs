@@ -17,13 +17,13 @@ internal static class TransfersCommand
     private const string Cleared = "the plan was cleared, or dropped by a later change: see 'dynamo admin status'";
 
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxStall = TimeSpan.FromMinutes(1);
 
     public static Command Create()
     {
         var watch = Watch.Option();
         var wait = CommandLine.Flag("--wait", "First wait until the committed plan and its handoffs have ended. "
-            + "Exits 3 if the plan is cleared, or a handoff waits for a member that is down.");
+            + "Exits 3 if the plan is cleared, or it or a handoff waits for a member that is down.");
         const string Description = "Shows partitions in transfer: source, target, amount, rate, and what each waits for.";
         return AdminCall.Make(new Command("transfers", Description) { watch, wait }, call =>
         {
@@ -48,7 +48,7 @@ internal static class TransfersCommand
     {
         var (_, first) = await call.FindAsync();
         if (first.Ring.PartitionCount == 0) throw new FailedException($"node {first.Node} has no ring yet");
-        var silence = new Stopwatch();
+        var stall = new Stopwatch();
         var last = await new ClusterPoll(call, first).UntilAsync(PollAsync, poll => poll.IsFinal, TimeSpan.MaxValue);
         if (last.Failure is { } failure) throw new FailedException(failure);
         if (call.IsJson) PrintJson(last.Ring, last.Nodes, toGo: null);
@@ -58,18 +58,28 @@ internal static class TransfersCommand
         async Task<Poll> PollAsync(NodeAddress contact, ClusterInfo now)
         {
             var fate = PlanFates.OfCurrent(first.Directory.State, now.Directory.State);
-            if (fate != PlanFate.Done) return new(now.Ring, [], IsDone: false, fate == PlanFate.Dropped ? Cleared : null);
+            if (fate == PlanFate.Dropped) return new(now.Ring, [], IsDone: false, Cleared);
+            if (fate == PlanFate.Pending)
+            {
+                var moving = await call.Admin.TransfersAsync(contact, call.Timeout, call.Cancellation);
+                return new(now.Ring, moving, IsDone: false, IfLasting(new HandOffs(now.Directory, moving).WhyPlanStalls()));
+            }
 
             // A former owner reports its handoffs only once it knows that the plan has ended.
             var spread = new StateSpread(call.Admin.Nodes, contact, call.Timeout, call.Cancellation) { IsOfRing = true };
             var cluster = await spread.UntilAsync(HaveSameOwners, call.Timeout);
             var nodes = await call.Admin.TransfersAsync(contact, call.Timeout, call.Cancellation);
             var handOffs = new HandOffs(cluster, nodes);
-            if (handOffs.Silent.Length == 0) silence.Reset();
-            else silence.Start();
-            var whySilent = silence.Elapsed < MaxSilence ? null
-                : $"no answer from {NodeNames.Some(handOffs.Silent)}, whose handoffs may not have ended";
+            var whySilent = IfLasting(handOffs.Silent.Length == 0 ? null
+                : $"no answer from {NodeNames.Some(handOffs.Silent)}, whose handoffs may not have ended");
             return new(now.Ring, nodes, spread.IsAgreed && handOffs.AreDone, handOffs.WhyStuck() ?? whySilent);
+        }
+
+        string? IfLasting(string? obstacle)
+        {
+            if (obstacle is null) stall.Reset();
+            else stall.Start();
+            return stall.Elapsed < MaxStall ? null : obstacle;
         }
     }
 
