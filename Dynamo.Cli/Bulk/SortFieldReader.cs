@@ -71,6 +71,8 @@ internal sealed partial class SortFieldReader(SortField sort, Action<string> war
     /// <exception cref="InvalidDataException">The file's first sort field is not in order as text.</exception>
     private DynamoSortKey Text(string text)
     {
+        // Its record is rejected, so it tells nothing about the column.
+        if (text == "") return DynamoSortKey.FromText(text);
         if (_firstText is null && _firstType is null or SortType.Text && TypeToSortBy(text) is { } type)
         {
             throw new InvalidDataException(

@@ -91,7 +91,8 @@ internal static class ResolveCommand
         else
         {
             Console.Out.Write(question);
-            answer = Console.In.ReadLine()?.Trim();
+            answer = Console.In.ReadLine()?.Trim()
+                ?? throw new UsageException("nothing was resolved, as the input has ended: pass the sibling's number and --context");
         }
         if (string.IsNullOrEmpty(answer)) return null;
         return int.TryParse(answer, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : throw new UsageException($"the sibling number must be between 1 and {count} (got '{answer}')");

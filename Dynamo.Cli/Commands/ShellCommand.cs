@@ -42,7 +42,9 @@ internal static class ShellCommand
             Connections.AreKept = true;
             var completion = new ShellCompletion(root, () => BlockingCalls.Run(
                 () => ListBucketsAsync(token => CommandLine.ContactsAsync(parsed, dir, contact, token))));
-            return await RunAsync(root, new ShellLines(completion), new ShellDefaults(root, given), cancellation);
+            // A script's first bytes tell its encoding, and the wait for them must not hold up Ctrl-C.
+            var lines = await Task.Run(() => new ShellLines(completion), cancellation).WaitAsync(cancellation);
+            return await RunAsync(root, lines, new ShellDefaults(root, given), cancellation);
         });
         return command;
     }
