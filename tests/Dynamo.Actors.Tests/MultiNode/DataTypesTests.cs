@@ -55,7 +55,8 @@ public sealed class DataTypesTests : MultiNodeTest
     public async Task Increments_of_eight_clients_are_all_counted_once_while_a_node_is_killed_and_comes_back()
     {
         await using var cluster = await TestCluster.StartAsync(5);
-        var clients = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => cluster.ConnectAsync()));
+        var resending = cluster.ClientOptions with { ResendsPuts = true };
+        var clients = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => DynamoClient.ConnectAsync(resending)));
         var key = (DynamoKey)"likes";
         var victim = cluster.Ring.Primaries(cluster.Ring.PartitionOf(StorageKey.Of("likes").Token), 3)[0];
         var (done, half) = (0, new TaskCompletionSource());
