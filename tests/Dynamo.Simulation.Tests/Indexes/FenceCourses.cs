@@ -118,10 +118,16 @@ internal sealed class FenceCourses : IDisposable
     {
         using var course = new FenceCourses(run);
         course.CutOffContact();
+        var dropping = course.DropEntriesAsync();
+        // The administrator loses the majority only after its check for a protection.
+        Assert.True(run.Cluster.World.RunUntil(IsContactFenced, TimeSpan.FromMinutes(1)));
         foreach (var node in run.Nodes[1..]) run.Cluster.World.Network.Cut(BackupMutations.RestoreProcess, node.Id.Name);
-        var failure = Assert.Throws<DynamoUnavailableException>(() => run.Cluster.Finish(course.DropEntriesAsync()));
+        var failure = Assert.Throws<DynamoUnavailableException>(() => run.Cluster.Finish(dropping));
         Assert.Equal(Found, course.ResultOfLookup());
         return failure.Message;
+
+        bool IsContactFenced() =>
+            run.Nodes[0].FullState.BucketTable[IndexBucket.Of(run.Cluster.Name)].Registers[IndexBucket.DropRegister].Version > 0;
     }
 
     /// <returns>Whether each node has seen the fence of a restore, whose contact is cut off from the other nodes.</returns>
@@ -154,9 +160,8 @@ internal sealed class FenceCourses : IDisposable
     // The administrator still reaches all nodes, and the client only the other two.
     private void CutOffContact()
     {
-        var (network, contact) = (_run.Cluster.World.Network, _run.Nodes[0].Id.Name);
-        foreach (var node in _run.Nodes[1..]) network.Cut(contact, node.Id.Name);
-        network.Cut(contact, IndexUsers.Finder);
+        _run.Cluster.Isolate(_run.Nodes[0]);
+        _run.Cluster.World.Network.Cut(_run.Nodes[0].Id.Name, IndexUsers.Finder);
         _run.Pass(15);
     }
 

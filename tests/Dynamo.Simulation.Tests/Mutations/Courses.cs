@@ -247,7 +247,7 @@ internal static class Courses
         run.Put(key);
         var get = run.Send(new Operation(Verb.Get, key))[0];
         Assert.True(run.Send(new Operation(Verb.Delete, key) { Basis = get, Saw = get.Shown })[0].IsOk);
-        Assert.True(run.Cluster.World.RunUntil(() => run.Cluster.Reaps == run.Nodes.Length, TimeSpan.FromMinutes(1)));
+        Assert.True(run.Cluster.World.RunUntil(() => run.Nodes.All(node => node.Engine!.Figures.Keys == 0), TimeSpan.FromMinutes(1)));
         run.Send(new Operation(Verb.PutIfUnchanged, key) { Basis = get, Saw = get.Shown });
         return run.Check();
     }
