@@ -90,6 +90,7 @@ public sealed class ImportSortTests
     [Theory]
     [InlineData("k,s\na,9", "number")]
     [InlineData("k,s\na,0.5", "number")]
+    [InlineData("k,s\na,\na,9", "number")]
     [InlineData("{\"k\":1,\"s\":\"-9\"}", "number")]
     [InlineData("k,s\na,Jan 1 2000", "time")]
     [InlineData("k,s\na,01/02/2030", "time")]

@@ -46,6 +46,25 @@ public sealed class HandOffsTests
         Assert.Equal([Given.N4], handOffs.Silent);
     }
 
+    [Theory]
+    [InlineData("a source", true, true)]
+    [InlineData("", true, false)]
+    [InlineData("a source", false, false)]
+    public void A_plan_stalls_if_a_member_is_down_and_no_partition_moves(string waitsFor, bool isOneDown, bool stalls)
+    {
+        var state = Given.State([.. Nodes.Select((node, i) => Given.Member(node, new("127.0.0.1", 7001 + i)))]);
+        var from = state.WithRing(partitions: 1, epoch: 1, Nodes[..3]).Ring.To;
+        var to = state.WithRing(partitions: 1, epoch: 2, Nodes[2..]).Ring.To;
+        state = state.With(new RingVersion(from, to, planId: 2, Given.StandingsOf(state)));
+        var directory = new ClusterDirectory(
+            "dynamo", Given.N1, state, 1, isOneDown ? [Given.N2] : [], BucketOptions.Default, new RequestLimits(1, 1));
+        var transfer = new PartitionTransfer(0, Given.N4, null, 0, 0, 0, 0, TimeSpan.Zero, waitsFor);
+
+        var reason = new HandOffs(directory, [new(Given.N4, [transfer], [])]).WhyPlanStalls();
+
+        Assert.Equal(stalls ? "the plan waits for members that are down: start n2, and run the command again" : null, reason);
+    }
+
     private static HandOffs Of(bool hasRecords, bool isLeaving, NodeId? silent = null, bool isKnownDown = false)
     {
         var members = Nodes.Select((node, i) => Given.Member(
