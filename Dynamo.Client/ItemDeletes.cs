@@ -16,7 +16,7 @@ public static class ItemDeletes
     /// <param name="cancellation">Stops the call. Deletes in flight may still take effect.</param>
     /// <returns>The number of items deleted.</returns>
     /// <exception cref="DynamoBadRequestException">
-    /// The query is invalid, the prefix or a bound is empty, or an item's sort key is an encoded number or time
+    /// The query is invalid, the prefix or a bound is empty, or an item's sort key is an encoded number, time or date
     /// and a bound is neither that encoding nor its beginning.
     /// </exception>
     /// <exception cref="DynamoException">
@@ -54,10 +54,11 @@ public static class ItemDeletes
         if (sort is not { } stored) return;
         if (SortBounds.Mismatches(query, stored).FirstOrDefault() is not var (field, part, encoding)) return;
         var subject = part == 0 ? $"'{field}'" : $"part {part + 1} of '{field}'";
-        throw DynamoBadRequestException.Of(new(
-            $"{subject} is no encoded {encoding}, so it does not compare with sort keys such as "
-            + $"'{stored}': encode it as they are, in .NET by DynamoSortKey.FromNumber or FromTime (docs/use/queries.md)",
-            field));
+        var reason = encoding == BoundMismatch.Date
+            ? $"{subject} is no date, so it does not compare with sort keys such as '{stored}': write it as they are written"
+            : $"{subject} is no encoded {encoding}, so it does not compare with sort keys such as '{stored}': "
+                + "encode it as they are, in .NET by DynamoSortKey.FromNumber or FromTime (docs/use/queries.md)";
+        throw DynamoBadRequestException.Of(new(reason, field));
     }
 
     /// <returns>The number of items deleted.</returns>

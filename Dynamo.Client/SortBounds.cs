@@ -8,8 +8,12 @@ namespace Dynamo.Client;
 /// <summary>A bound that is not written in the encoding of the items' sort keys.</summary>
 /// <param name="Field">The bound's name, such as "below".</param>
 /// <param name="Part">The index of the tuple's part; 0 if the sort key is no tuple.</param>
-/// <param name="Encoding">"number" or "time".</param>
-internal sealed record BoundMismatch(string Field, int Part, string Encoding);
+/// <param name="Encoding">"number", "time" or <see cref="Date"/>.</param>
+internal sealed record BoundMismatch(string Field, int Part, string Encoding)
+{
+    /// <summary>Text that begins with an ISO date, as an import without a sort type stores times.</summary>
+    public const string Date = "date";
+}
 
 /// <summary>
 /// Checks the bounds of a query against a sort key of its collection. Bounds compare as bytes, so one in another
@@ -17,6 +21,7 @@ internal sealed record BoundMismatch(string Field, int Part, string Encoding);
 /// </summary>
 internal static partial class SortBounds
 {
+    private const int DateLength = 10;
     private const string LeastTime = "0001-01-01T00:00:00.0000000Z";
 
     /// <summary>Reads the sort key that the bounds must fit: the first one with the query's prefix.</summary>
@@ -33,7 +38,7 @@ internal static partial class SortBounds
 
     /// <summary>
     /// Where a part of the stored key is an encoded number or time, the same part of each bound must be in that encoding.
-    /// A bound's last part may be the beginning of one, such as 2030-04.
+    /// A bound's last part may be the beginning of one, such as 2030-04. Text that begins with a date needs such a beginning too.
     /// </summary>
     public static IEnumerable<BoundMismatch> Mismatches(DynamoQuery query, DynamoSortKey stored)
     {
@@ -48,6 +53,8 @@ internal static partial class SortBounds
                     yield return new(field, index, "number");
                 if (IsTime(storedPart) && !(isLast ? BeginsTime(part) : IsTime(part)))
                     yield return new(field, index, "time");
+                if (IsDatedText(storedPart) && !BeginsDate(part))
+                    yield return new(field, index, BoundMismatch.Date);
             }
         }
     }
@@ -70,6 +77,10 @@ internal static partial class SortBounds
 
     private static bool IsTime(string part) =>
         DateTime.TryParseExact(part, SortKeyFormat.TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
+
+    private static bool IsDatedText(string part) => part.Length >= DateLength && BeginsDate(part) && !IsTime(part);
+
+    private static bool BeginsDate(string part) => BeginsTime(part[..Math.Min(part.Length, DateLength)]);
 
     // Only the fraction may be cut within its digits: 90 is not meant as the year 9000, nor 2030-1 as October.
     private static bool BeginsTime(string part)

@@ -13,7 +13,9 @@ internal static class SortMismatch
     {
         foreach (var (field, index, encoding) in SortBounds.Mismatches(query, stored))
         {
-            if (index >= types.Count) return AdviceToAdd(field, index, encoding);
+            if (index < types.Count) continue;
+            if (encoding != BoundMismatch.Date) return AdviceToAdd(field, index, encoding);
+            return $"the sort keys are dates such as '{stored}', but --{field} is not: write it as they are{PlaceOf(index)}";
         }
         foreach (var (index, part) in PartsOf(stored).Index())
         {

@@ -56,6 +56,7 @@ public sealed class SortSyntaxTests
     [InlineData("--below 10", "p5009", "add --sort-type number")]
     [InlineData("--below 90d", "2030-01-31T09:30:00.0000000Z b7", "add --sort-type time")]
     [InlineData("--above 2030-01-31", "2030-01-31T00:00:00.0000000Z", "add --sort-type time")]
+    [InlineData("--below 90d", "2030-01-31T09:30:00Z", "write it as they are")]
     [InlineData("--to bob --to 15", "bob p5005", "add --sort-type number for part 2")]
     [InlineData("--to 10 --sort-type number", "9", "check --sort-type")]
     [InlineData("--to 10 --sort-type number", "2030-01-31T00:00:00.0000000Z", "check --sort-type")]

@@ -17,7 +17,9 @@ public sealed class SortBoundsTests
     [InlineData("n4998~", "o")]
     [InlineData("o", "p")]
     [InlineData("bob p5001", "carl")]
-    [InlineData("2030-01-15", "90d")]
+    [InlineData("2030-01-15", "2030-04")]
+    [InlineData("2030-01-15T08:00:00Z", "2030-04-01T09:30+02:00")]
+    [InlineData("2030-01", "90d")]
     [InlineData("p1000", "q")]
     public void A_bound_fits_if_it_begins_the_encoding_or_the_items_have_none(string stored, string bound) =>
         Assert.Empty(SortBounds.Mismatches(new(new("k")) { Below = bound }, stored));
@@ -32,6 +34,9 @@ public sealed class SortBoundsTests
     [InlineData(Time, "2030-04-01T09:30:00+02:00", 0, "time")]
     [InlineData(Time, "Mon Apr  1 00:00:00 UTC 2030", 0, "time")]
     [InlineData(Time, "p5001", 0, "time")]
+    [InlineData("2030-01-15", "90d", 0, "date")]
+    [InlineData("2030-01-15T08:00:00Z", "27", 0, "date")]
+    [InlineData("2030-01-15 08:00", "Mon Apr  1 00:00:00 UTC 2030", 0, "date")]
     [InlineData("p5001", "27", 0, "number")]
     [InlineData("o", "now", 0, "number")]
     [InlineData("n4998~", Time, 0, "number")]
