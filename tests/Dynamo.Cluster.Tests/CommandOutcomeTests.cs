@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Dynamo.Client.Admin;
@@ -103,6 +104,22 @@ public sealed class CommandOutcomeTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(409, (int)response.StatusCode);
         Assert.Contains(loss, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         Assert.StartsWith("committed", await DoneAsync("admin commit --yes"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_revocation_over_http_fails_while_a_node_is_not_reached()
+    {
+        await StartEastAsync();
+        await DoneAsync("admin grant token:reports read --bucket shop");
+        Faulty.Kill();
+        await UntilUnreachableAsync(Healthy, count: 1);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        using var response = await http.PostAsJsonAsync(
+            $"http://127.0.0.1:{Healthy.HttpPort}/admin/revoke", new { credential = "token:reports", bucket = "shop" });
+
+        Assert.Equal(503, (int)response.StatusCode);
+        Assert.Contains("not reached: n3", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     private async Task StartEastAsync()
