@@ -45,7 +45,11 @@ internal static class ListCommand
             {
                 if (parsed.GetValue(buckets))
                 {
-                    await foreach (var name in dynamo.ListBucketsAsync(settings, cancellation)) output.WriteLine(cluster.IsJson(parsed) ? JsonLine.Of(j => j.WriteString("bucket", name)) : TerminalText.Line(name));
+                    await foreach (var name in dynamo.ListBucketsAsync(settings, cancellation))
+                    {
+                        output.WriteLine(
+                            cluster.IsJson(parsed) ? JsonLine.Of(j => j.WriteString("bucket", name)) : TerminalText.Line(name));
+                    }
                     return;
                 }
                 var prefixBytes = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
@@ -53,7 +57,8 @@ internal static class ListCommand
                 var (types, hasWarned) = (parsed.GetValue(hex) ? [SortType.Hex] : sortType.Of(parsed), false);
                 for (var token = parsed.GetValue(after) ?? ""; ;)
                 {
-                    var page = await dynamo.ListPageAsync(parsed.GetValue(bucket) ?? "default", prefixBytes, token, (int)Math.Min(left, 1000), settings, cancellation);
+                    var page = await dynamo.ListPageAsync(
+                        parsed.GetValue(bucket) ?? "default", prefixBytes, token, (int)Math.Min(left, 1000), settings, cancellation);
                     StaleOption.Warn(page.MayBeStale && !hasWarned);
                     hasWarned |= page.MayBeStale;
                     // A script that knows no sort keys would take an item for a plain key.

@@ -12,7 +12,8 @@ internal static class PagePrinter
     /// <param name="read">Takes the page's size and token.</param>
     public static Task PrintAsync(
         int? limit, string? after, Func<int, string, Task<QueryPage>> read, Func<DynamoItem, IEnumerable<string>> linesOf,
-        CancellationToken cancellation, string whyStale = StaleOption.MissedQuorum) => StandardOutput.WriteUntilClosedAsync(async output =>
+        CancellationToken cancellation,
+        string whyStale = StaleOption.MissedQuorum) => StandardOutput.WriteUntilClosedAsync(async output =>
     {
         var (left, hasWarned, token) = (limit ?? long.MaxValue, false, (string?)(after ?? ""));
         while (token is not null && left > 0)

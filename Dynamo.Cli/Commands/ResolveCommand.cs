@@ -15,8 +15,13 @@ internal static class ResolveCommand
     public static Command Create()
     {
         var key = new KeyOptions(isWrite: true);
-        var number = new Argument<int?>("number") { Description = "The sibling to keep, from 1; needs --context. If omitted, lists them and prompts.", Arity = ArgumentArity.ZeroOrOne };
-        var ttl = CommandLine.Ttl("New time to live: a number with ms, s, m, h or d, or never. Default: the sibling keeps its expiry.");
+        var number = new Argument<int?>("number")
+        {
+            Description = "The sibling to keep, from 1; needs --context. If omitted, lists them and prompts.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var ttl = CommandLine.Ttl(
+            "New time to live: a number with ms, s, m, h or d, or never. Default: the sibling keeps its expiry.");
         var context = new Option<string?>("--context")
         {
             Description = "The context of the 'get --json' that showed the siblings. Exits 4 if the key has changed since.",

@@ -74,7 +74,8 @@ internal sealed class GrantRoutes(NodeAccess node)
             command(RequestOptions.TimeoutOf(new QueryText(http.Request, "timeout")) ?? node.Timeout));
         if (revokes && report.Unreached.Count > 0)
         {
-            var detail = $"not reached: {NodeNames.Some(report.Unreached)}; they enforce their former grants until gossip reaches them";
+            var detail = $"not reached: {NodeNames.Some(report.Unreached)}; "
+                + "they enforce their former grants until gossip reaches them";
             throw new DynamoUnavailableException(detail) { MayHaveTakenEffect = true };
         }
         await Answer.JsonAsync(http, GrantsDocument.Of(report), HttpJson.Plain.GrantsDocument);

@@ -66,7 +66,11 @@ internal sealed class KeyRoutes(NodeAccess node)
         new("PUT", Pattern, "putKey", "keys", "Writes a key", PutAsync)
         {
             Description = "Without overwrite, a context or a condition the put is blind: existing values remain as siblings.",
-            Parameters = [.. Names.KeyOrItem, .. RequestOptions.Put, RequestOptions.AsUpdate, Encoding, Context, IfMatch, IfNoneMatch, Prefer],
+            Parameters =
+            [
+                .. Names.KeyOrItem, .. RequestOptions.Put, RequestOptions.AsUpdate,
+                Encoding, Context, IfMatch, IfNoneMatch, Prefer,
+            ],
             Body = new(null, "apple", $"Any bytes, up to dynamo.limits.value-bytes ({node.MaxValueBytes} on this node). The Content-Type is stored with them.", IsRequired: false),
             Answers = [.. Receipts, Failures.Condition, Failures.TooLarge, .. Failures.Request],
         },
