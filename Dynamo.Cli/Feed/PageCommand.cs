@@ -9,6 +9,7 @@ internal sealed class PageCommand(string command)
 {
     // Half of the time that Docker gives a container before it kills it.
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SignalLag = TimeSpan.FromSeconds(1);
 
     /// <exception cref="FailedException">The command could not start, or did not exit with 0.</exception>
     public async Task RunAsync(IEnumerable<string> lines, CancellationToken cancellation)
@@ -25,8 +26,10 @@ internal sealed class PageCommand(string command)
             throw;
         }
         cancellation.ThrowIfCancellationRequested();
-        if (process.ExitCode != 0)
-            throw new FailedException($"the command of --exec exited with {process.ExitCode}, so the cursor stays before its page");
+        if (process.ExitCode == 0) return;
+        // Ctrl-C reaches the command too, which may end before this process has handled its own signal.
+        await Task.Delay(SignalLag, cancellation);
+        throw new FailedException($"the command of --exec exited with {process.ExitCode}, so the cursor stays before its page");
     }
 
     private static async Task WriteAsync(StreamWriter input, IEnumerable<string> lines)
