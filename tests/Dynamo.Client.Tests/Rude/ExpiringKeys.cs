@@ -9,6 +9,9 @@ internal sealed class ExpiringKeys(IDynamoClient client, Random random, string r
     public static readonly TimeSpan BucketTtl = TimeSpan.FromHours(2);
     private const int UpdatesPerKey = 3;
     private static readonly TimeSpan MaxRunTime = TimeSpan.FromMinutes(10);
+
+    // A TTL starts at the latest estimate of the cluster's time, and a get counts what is left from the earliest.
+    private static readonly TimeSpan ClockUncertainty = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan?[] Ttls = [BucketTtl / 2, BucketTtl * 2, null];
 
     private enum Update
@@ -36,7 +39,7 @@ internal sealed class ExpiringKeys(IDynamoClient client, Random random, string r
                 var left = update == Update.Counter ? got.DataTtl : got.Metadata[0].Ttl;
                 var isRenewed = bucket != RudeCaller.Bucket && update != Update.KeepingTtl && ttl < BucketTtl;
                 var due = isRenewed ? BucketTtl : ttl;
-                if (left is null ? due is not null : !(left > due - MaxRunTime && left <= due))
+                if (left is null ? due is not null : !(left > due - MaxRunTime && left <= due + ClockUncertainty))
                     findings.Add(new(Rule.KeptExpiry, $"{key} had the TTL '{ttl}', and now has '{left}' and not '{due}'"));
             }
         }
