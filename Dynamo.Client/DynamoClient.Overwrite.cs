@@ -65,7 +65,7 @@ public sealed partial class DynamoClient
     internal async Task<PutResult?> RemoveWithReceiptAsync(DynamoKey key, RequestSettings? settings, CancellationToken cancellation)
     {
         var removal = await InOrderAsync(key, kind: null, valueBytes: 0, RunAsync, settings, cancellation).ConfigureAwait(false);
-        return removal.IsDone ? removal.Value.Receipt : throw removal.Error;
+        return removal.OrThrow().Receipt;
 
         Task<DynamoResult<Removal>> RunAsync(RequestSettings? asked) =>
             new Conflicts(Clock, cancellation).TryRunAsync(() => ReadAndDeleteAsync(key, asked, cancellation));

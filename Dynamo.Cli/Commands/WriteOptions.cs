@@ -65,7 +65,7 @@ internal sealed class WriteOptions(bool isDelete = false)
             var got = isDelete
                 ? await dynamo.TryGetAsync(key, RequestSettings.Fresh(settings), cancellation)
                 : await dynamo.TryGetContextAsync(key, settings, cancellation);
-            return got.IsDone ? got.Value : throw got.Error;
+            return got.OrThrow();
         }
         catch (DynamoException e) when (e.IsTransient)
         {
