@@ -18,7 +18,10 @@ public sealed partial class DynamoClient
 
     private CompletionQueue? Site => _choice is null ? _completions : _choice.Current;
 
-    private FeatureLevel Level => Site?.Directory?.State.Level ?? FeatureLevel.V050;
+    /// <summary>The state of the site in use. Null: its directory has not arrived.</summary>
+    internal ClusterState? State => Site?.Directory?.State;
+
+    private FeatureLevel Level => State?.Level ?? FeatureLevel.V050;
 
     private SiteChoice StartFailover()
     {

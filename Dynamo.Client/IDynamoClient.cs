@@ -102,28 +102,21 @@ public interface IDynamoClient
         RequestSettings? settings = null, CancellationToken cancellation = default);
 
     /// <inheritdoc cref="DynamoClient.QueryAsync"/>
-    /// <remarks>The default implementation throws <see cref="NotSupportedException"/>.</remarks>
     IAsyncEnumerable<DynamoItem> QueryAsync(
-        DynamoQuery query, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(QueryAsync)}");
+        DynamoQuery query, RequestSettings? settings = null, CancellationToken cancellation = default);
 
     /// <inheritdoc cref="DynamoClient.QueryPageAsync"/>
-    /// <remarks>The default implementation throws <see cref="NotSupportedException"/>.</remarks>
     Task<QueryPage> QueryPageAsync(
         DynamoQuery query, string token = "", RequestSettings? settings = null,
-        CancellationToken cancellation = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(QueryPageAsync)}");
+        CancellationToken cancellation = default);
 
     /// <inheritdoc cref="DynamoClient.WatchAsync"/>
-    /// <remarks>The default implementation throws <see cref="NotSupportedException"/>.</remarks>
     IAsyncEnumerable<FeedPage> WatchAsync(
-        DynamoWatch watch, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(WatchAsync)}");
+        DynamoWatch watch, RequestSettings? settings = null, CancellationToken cancellation = default);
 
     /// <summary>
     /// One page of a lookup. <see cref="DeclaredIndex"/> and its typed form make all their lookups by it.
     /// </summary>
-    /// <remarks>The default implementation throws <see cref="NotSupportedException"/>.</remarks>
     /// <param name="bucket">The bucket's name.</param>
     /// <param name="index">The name of a declared index.</param>
     /// <param name="query">Its limit is the page size: 100 by default, at most 1000.</param>
@@ -131,11 +124,8 @@ public interface IDynamoClient
     /// <param name="cancellation">Cancels the wait.</param>
     /// <inheritdoc cref="DeclaredIndex.FindAsync" path="/exception"/>
     Task<DeclaredIndexPage> FindPageAsync(
-        string bucket, string index, IndexQuery query, string token = "", CancellationToken cancellation = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(FindPageAsync)}");
+        string bucket, string index, IndexQuery query, string token = "", CancellationToken cancellation = default);
 
     /// <inheritdoc cref="DeclaredIndex.StatusAsync"/>
-    /// <remarks>The default implementation throws <see cref="NotSupportedException"/>.</remarks>
-    Task<IndexStatus> IndexStatusAsync(string bucket, string index, CancellationToken cancellation = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(IndexStatusAsync)}");
+    Task<IndexStatus> IndexStatusAsync(string bucket, string index, CancellationToken cancellation = default);
 }

@@ -66,7 +66,7 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
             {
                 Warnings =
                 [
-                    .. review.Warnings, .. InstanceOverrides.Warnings(document.Unresolved), .. DynamoSettings.ObsoleteIn(akka),
+                    .. review.Warnings, .. InstanceOverrides.Warnings(document.Unresolved),
                     .. BudgetWarnings(settings.Storage), .. HostWarnings(settings),
                 ],
             };

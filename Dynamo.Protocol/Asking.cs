@@ -8,13 +8,11 @@ namespace Dynamo.Protocol;
 /// pool. Here the scheduler keeps the timeout, so that it works in virtual time too, and a continuation runs where the answer arrives: it must be short
 /// (<c>PipeTo</c> is). Code outside actors uses <see cref="AskFromOutside"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Asking
+internal static class Asking
 {
     /// <summary>Sends a message with a temporary actor as its sender; the first answer to that completes the task.</summary>
     /// <param name="timeout">More than zero.</param>
     /// <returns>Fails with <see cref="AskTimeoutException"/> without an answer in time, with <see cref="ArgumentException"/> for one of another type.</returns>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Task<T> Ask<T>(this IActorRef target, object message, TimeSpan timeout, CancellationToken cancellation = default) =>
         target.AskWhile<T>(message, timeout, keepsWaiting: null, cancellation);
 
@@ -53,7 +51,6 @@ public static class Asking
     public static AskTimeoutException NoAnswer(IActorRef target, TimeSpan timeout) => new($"no answer from {target.Path} within {timeout.TotalSeconds:0.###}s");
 
     /// <summary>As <see cref="Ask"/>, for code outside actors: it continues on the system's default dispatcher, where it may take its time.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Task<T> AskFromOutside<T>(
         this ActorSystem system, IActorRef target, object message, TimeSpan timeout, CancellationToken cancellation = default) =>
         system.Outside(target.Ask<T>(message, timeout, cancellation));
@@ -69,7 +66,6 @@ public static class Asking
     }
 
     /// <summary>A pause timed by the system's scheduler, for code outside actors, which continues on the system's default dispatcher.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Task Pause(this ActorSystem system, TimeSpan time, CancellationToken cancellation = default)
     {
         var over = new TaskCompletionSource();

@@ -9,8 +9,7 @@ namespace Dynamo.Protocol;
 /// <summary>
 /// Takes the place of Akka.NET's serializer of common messages. A <see cref="Kill"/> from outside would end any actor: <c>untrusted-mode</c> lets it pass in Akka.NET.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GuardedMiscSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class GuardedMiscSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private readonly MiscMessageSerializer _akka = new(system);
 
@@ -25,8 +24,7 @@ public sealed class GuardedMiscSerializer(ExtendedActorSystem system) : Serializ
 }
 
 /// <summary>Takes the place of Akka.NET's serializer of system messages. From outside only those pass that watch an actor; the others would stop, suspend or restart it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GuardedSystemSerializer(ExtendedActorSystem system) : Serializer(system)
+internal sealed class GuardedSystemSerializer(ExtendedActorSystem system) : Serializer(system)
 {
     private readonly SystemMessageSerializer _akka = new(system);
 

@@ -5,8 +5,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Protocol;
 
 /// <summary>The stable names of a node's actors, and references to those of other nodes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class NodePaths
+internal static class NodePaths
 {
     /// <summary>Every node's actor system has this name: it is part of a node's address, and no client's.</summary>
     public const string SystemName = "dynamo";

@@ -9,8 +9,7 @@ namespace Dynamo.Protocol;
 /// Takes the place of Akka.NET's JSON serializer, which makes objects of whatever type the received bytes name: whoever reaches the port could run code by it. All
 /// messages of the product have <see cref="DynamoSerializer"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RefusingSerializer : Serializer
+internal sealed class RefusingSerializer : Serializer
 {
     /// <param name="settings">Of the serializer that it replaces: Akka.NET passes them on.</param>
     public RefusingSerializer(ExtendedActorSystem system, Config settings)

@@ -8,8 +8,7 @@ namespace Dynamo.Protocol;
 /// Issues the paths and request numbers by which replies find their requests. Akka.NET's own <c>/temp</c> names repeat
 /// in every process, so a late reply to one process would complete a request of its successor.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReplyAddresses
+internal sealed class ReplyAddresses
 {
     private static readonly ConditionalWeakTable<ActorSystem, ReplyAddresses> BySystem = [];
     private readonly ActorPath _temp;

@@ -7,8 +7,7 @@ namespace Dynamo.Protocol;
 /// The span that a request, or a part of it, belongs to: a W3C trace context. Only requests that their client records have one, so the client decides what is
 /// traced, and all others are spared the bytes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TraceParent(ActivityTraceId Trace, ActivitySpanId Span)
+internal sealed record TraceParent(ActivityTraceId Trace, ActivitySpanId Span)
 {
     private const int TraceBytes = 16;
     private const int SpanBytes = 8;

@@ -6,8 +6,7 @@ using Akka.Remote;
 namespace Dynamo.Protocol;
 
 /// <summary>The part of an actor system's configuration that both ends of a connection must agree on (hocon/wire.conf).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class WireConfig
+internal static class WireConfig
 {
     /// <summary>The dispatcher of remoting and of the actors that it wakes most: they never block.</summary>
     public const string Dispatcher = "akka.remote.default-remote-dispatcher";

@@ -12,7 +12,7 @@ using Dynamo.Storage.Store;
 namespace Dynamo.Storage;
 
 /// <summary>Opens the engine that a node's settings name.</summary>
-public static class StorageEngines
+internal static class StorageEngines
 {
     /// <summary>Opens a node's store, after converting it if it has an older format or another engine.</summary>
     /// <param name="cluster">With <paramref name="node"/>: the owner. Another owner's store is refused.</param>

@@ -6,7 +6,7 @@ namespace Dynamo.Storage;
 
 /// <param name="Engine">`rocksdb`, `sqlite` or `memory`.</param>
 /// <param name="Sqlite">The settings of both durable engines; ignored by the memory engine.</param>
-public sealed record StorageSettings(string Engine, SqliteSettings Sqlite)
+internal sealed record StorageSettings(string Engine, SqliteSettings Sqlite)
 {
     /// <summary>The smallest <see cref="MemoryBytes"/> that a node can run with.</summary>
     public const long MinMemoryBytes = MemoryBudget.Min;

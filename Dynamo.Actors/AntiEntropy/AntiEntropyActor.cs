@@ -19,8 +19,7 @@ namespace Dynamo.Actors.AntiEntropy;
 /// Replica synchronisation (section 4.7 of the paper): maintains the hash trees of the node's store and continually compares them with those of
 /// the other owners, one peer at a time. Only keys that differ are sent, both ways. Dynamo.Core/AntiEntropy decides each step of an exchange.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AntiEntropyActor : UntypedActor, IWithTimers
+internal sealed class AntiEntropyActor : UntypedActor, IWithTimers
 {
     private const int KeysPerPull = 500;
 

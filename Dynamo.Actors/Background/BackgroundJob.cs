@@ -9,8 +9,7 @@ namespace Dynamo.Actors.Background;
 /// <see cref="Await{T}"/>. A failed step is logged once, and retried after a rest.
 /// </summary>
 /// <param name="work">Names the job in the log.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class BackgroundJob(string work) : UntypedActor, IWithTimers
+internal abstract class BackgroundJob(string work) : UntypedActor, IWithTimers
 {
     public ITimerScheduler Timers { get; set; } = null!;
 

@@ -9,8 +9,7 @@ namespace Dynamo.Actors.Background;
 /// <param name="target">Foreground latency (p99) from which background work yields.</param>
 /// <param name="moveRate">See <see cref="MoveRate"/>.</param>
 /// <param name="processors">Measures idle CPUs since its last call.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BackgroundPace(TimeSpan target, long moveRate, Func<IdleProcessors> processors)
+internal sealed class BackgroundPace(TimeSpan target, long moveRate, Func<IdleProcessors> processors)
 {
     private readonly Lock _lock = new();
     private readonly MoveThrottle _throttle = new();

@@ -14,8 +14,7 @@ namespace Dynamo.Actors.Coordinator;
 /// Coordinates requests (sections 4.5 and 4.6 of the paper). The actor admits each request and starts a
 /// <see cref="QuorumGet"/> or <see cref="QuorumPut"/>. Their asks and replies leave in batches, at the next flush.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CoordinatorActor : UntypedActor, IWithTimers
+internal sealed class CoordinatorActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(100);
     private readonly RequestContext _context;

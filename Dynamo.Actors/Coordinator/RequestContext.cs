@@ -20,8 +20,7 @@ using Dynamo.Remoting;
 namespace Dynamo.Actors.Coordinator;
 
 /// <summary>The parts of a node that its coordinators share. All are thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeServices(
+internal sealed record NodeServices(
     DynamoSettings Settings, IActorRef Replica, IActorRef Hints, BackgroundPace Pace, PeerTraffic Traffic,
     RequestMeter Meter)
 {

@@ -19,8 +19,7 @@ namespace Dynamo.Actors.Gossip;
 /// interval, heartbeats, and this node's opinion of which peers are down. Sends <see cref="ViewChanged"/> to the node's
 /// other actors on each change. The rules are in Core/Gossip and Core/FailureDetection.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
+internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 {
     // A peer has this many probe timeouts to confirm a name or a membership.
     private const int ProbesToAnswer = 5;

@@ -7,8 +7,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Actors.Gossip;
 
 /// <summary>The cluster state saved in a node's store: a restarted node knows its cluster, and ring and buckets survive a stop of all nodes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SavedState
+internal static class SavedState
 {
     private const string Name = "cluster";
 

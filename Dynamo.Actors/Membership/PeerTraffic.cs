@@ -3,8 +3,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Actors.Membership;
 
 /// <summary>Outcomes of asks to peers, which coordinators record for the failure detector. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerTraffic
+internal sealed class PeerTraffic
 {
     private readonly Lock _lock = new();
     private readonly HashSet<(NodeId Peer, bool IsAnswered)> _notes = [];

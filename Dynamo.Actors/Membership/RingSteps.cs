@@ -5,12 +5,10 @@ namespace Dynamo.Actors.Membership;
 // Sent by the transfer actors to the gossiper, through the node's root. They never leave the process.
 
 /// <summary>This node holds all of a partition that the plan assigns to it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionReceived(long Epoch, ulong PlanId, int Partition);
+internal sealed record PartitionReceived(long Epoch, ulong PlanId, int Partition);
 
 /// <summary>This node is leaving, owns nothing, and holds nothing that others still need.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HandedAllOff
+internal sealed record HandedAllOff
 {
     public static readonly HandedAllOff Instance = new();
 }

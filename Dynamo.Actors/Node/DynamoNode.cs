@@ -12,8 +12,7 @@ using Dynamo.Remoting;
 namespace Dynamo.Actors.Node;
 
 /// <summary>Starts a node in an actor system whose remoting is up.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DynamoNode
+internal static class DynamoNode
 {
     /// <param name="system">
     /// Named <see cref="NodePaths.SystemName"/>, as every node's. Its configuration must fall back to <see cref="DynamoSettings.Reference"/>, which defines

@@ -63,8 +63,7 @@ namespace Dynamo.Actors.Node;
 /// A failed actor is restarted. An actor that cannot start, keeps failing, or stops ends the node with one log line
 /// (docs/decisions/akka.md).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeActor : UntypedActor, IWithTimers
+internal sealed class NodeActor : UntypedActor, IWithTimers
 {
     private const int RoundsToTell = 5;
     private static readonly TimeSpan GaugesInterval = TimeSpan.FromSeconds(1);

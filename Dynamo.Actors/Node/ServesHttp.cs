@@ -2,5 +2,4 @@ namespace Dynamo.Actors.Node;
 
 /// <summary>Tells a node where its program serves HTTP. Never leaves the process.</summary>
 /// <param name="Address">As other machines can reach it: http://host:port.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ServesHttp(string Address);
+internal sealed record ServesHttp(string Address);

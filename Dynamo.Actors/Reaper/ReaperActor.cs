@@ -18,8 +18,7 @@ namespace Dynamo.Actors.Reaper;
 /// Removes tombstones for good, by the rules of <see cref="Reaping"/>, once they have stood unchanged for longer than
 /// any request lives. A pass works through the store's tombstone queue without a pause, to keep up with deletes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, BackgroundPace pace)
+internal sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, BackgroundPace pace)
     : BackgroundJob("the removal of tombstones")
 {
     private readonly DamagedRecords _damaged = new(Context.Parent);

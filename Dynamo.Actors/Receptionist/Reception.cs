@@ -7,8 +7,7 @@ namespace Dynamo.Actors.Receptionist;
 /// <summary>
 /// An actor system's receptionist. It can be there before the node, whose store takes a while to open: requests that come so early are refused, and not lost.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Reception : IExtension
+internal sealed class Reception : IExtension
 {
     private Reception(ExtendedActorSystem system)
     {

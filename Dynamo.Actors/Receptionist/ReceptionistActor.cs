@@ -14,8 +14,7 @@ namespace Dynamo.Actors.Receptionist;
 /// one speaks the same protocol over the project's own: the contacts are the members believed up, and a client's question for the directory
 /// goes to this node's actor at the path that it names (docs/decisions/akka.md). <see cref="Reception"/> starts it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReceptionistActor : UntypedActor
+internal sealed class ReceptionistActor : UntypedActor
 {
     private readonly ClusterClientMessageSerializer _messages;
     private readonly ILoggingAdapter _log = Context.GetLogger();

@@ -4,7 +4,6 @@ using System.Numerics;
 using System.Text;
 using System.Text.RegularExpressions;
 using Akka.Configuration;
-using Dynamo.Core.Background;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -14,16 +13,16 @@ using Dynamo.Storage.Sqlite;
 
 namespace Dynamo.Actors.Settings;
 
-public sealed record NodeSettings(NodeId Id, string Zone, int Weight);
+internal sealed record NodeSettings(NodeId Id, string Zone, int Weight);
 
-public sealed record ClusterSettings(string Name, ImmutableArray<byte> Secret, ImmutableArray<NodeAddress> Seeds, ImmutableArray<NodeId> Founders)
+internal sealed record ClusterSettings(string Name, ImmutableArray<byte> Secret, ImmutableArray<NodeAddress> Seeds, ImmutableArray<NodeId> Founders)
 {
     public bool HoldsFeatureLevel { get; init; }
 }
 
-public sealed record LimitSettings(RequestLimits Requests, int InFlight, int ReplicaQueue, int BatchBytes, int RecordBytes);
+internal sealed record LimitSettings(RequestLimits Requests, int InFlight, int ReplicaQueue, int BatchBytes, int RecordBytes);
 
-public sealed record TimeoutSettings(TimeSpan ReplicaTimeout, TimeSpan Timeout)
+internal sealed record TimeoutSettings(TimeSpan ReplicaTimeout, TimeSpan Timeout)
 {
     /// <summary>The number of coordinator actors.</summary>
     public int Coordinators { get; init; } = 1;
@@ -31,36 +30,34 @@ public sealed record TimeoutSettings(TimeSpan ReplicaTimeout, TimeSpan Timeout)
 
 /// <param name="ProbePeers">Other nodes that are asked to ping a silent peer before it is suspected.</param>
 /// <param name="SuspicionPeers">Peers to which a node forwards each new suspicion at once.</param>
-public sealed record GossipSettings(
+internal sealed record GossipSettings(
     TimeSpan Interval, int MaxMessageBytes, TimeSpan HeartbeatInterval, int Watchers, double PhiThreshold, TimeSpan AcceptablePause,
     TimeSpan MinDeviation, TimeSpan ProbeTimeout, int ProbePeers, int SuspicionPeers);
 
 /// <param name="MaxSkew">Distance of a node's wall clock from the median of all from which it is reported.</param>
-public sealed record ClockSettings(TimeSpan MaxSkew);
+internal sealed record ClockSettings(TimeSpan MaxSkew);
 
 /// <param name="MaxBytes">Limit on bytes of keys and records kept for other nodes.</param>
-public sealed record HintSettings(int Max, long MaxBytes, int Batch, TimeSpan Interval);
+internal sealed record HintSettings(int Max, long MaxBytes, int Batch, TimeSpan Interval);
 
 /// <param name="ScanBatch">Records read per step of a tree rebuild.</param>
-public sealed record AntiEntropySettings(TimeSpan Interval, int ScanBatch, TimeSpan ScanPause);
+internal sealed record AntiEntropySettings(TimeSpan Interval, int ScanBatch, TimeSpan ScanPause);
 
 /// <param name="Grace">How long a tombstone must stand unchanged; longer than any request or message may live.</param>
 /// <param name="Batch">Tombstones checked with the other nodes at a time.</param>
-public sealed record TombstoneSettings(TimeSpan Interval, TimeSpan Grace, int Batch);
+internal sealed record TombstoneSettings(TimeSpan Interval, TimeSpan Grace, int Batch);
 
-/// <param name="Interval">Has no effect.</param>
 /// <param name="RetryInterval">Time before a blocked step is retried.</param>
 /// <param name="CompareTimeout">Time limit for the comparison of one partition with one owner.</param>
 /// <param name="DropDelay">Time after a partition has moved before its old copy may be dropped.</param>
-public sealed record TransferSettings(TimeSpan Interval, TimeSpan RetryInterval, int ChunkBytes, TimeSpan CompareTimeout, TimeSpan DropDelay)
+internal sealed record TransferSettings(TimeSpan RetryInterval, int ChunkBytes, TimeSpan CompareTimeout, TimeSpan DropDelay)
 {
     /// <summary>Partitions that a node receives at a time.</summary>
     public int Streams { get; init; } = 4;
 }
 
 /// <param name="TargetLatency">Foreground p99 from which background work yields.</param>
-/// <param name="Work">Has no effect.</param>
-public sealed record BackgroundSettings(TimeSpan TargetLatency, WorkLimits Work)
+internal sealed record BackgroundSettings(TimeSpan TargetLatency)
 {
     internal const long MinRate = 64 << 10;
 
@@ -72,7 +69,7 @@ public sealed record BackgroundSettings(TimeSpan TargetLatency, WorkLimits Work)
 /// <param name="Port">0: the system chooses one.</param>
 /// <param name="Tokens">A file; empty: nobody is asked for a token.</param>
 /// <param name="Certificate">A PKCS#12 or PEM file; empty: plain HTTP.</param>
-public sealed record HttpSettings(bool IsEnabled, string Hostname, int Port, int MaxConnections, string Tokens, string Certificate, string CertificatePassword)
+internal sealed record HttpSettings(bool IsEnabled, string Hostname, int Port, int MaxConnections, string Tokens, string Certificate, string CertificatePassword)
 {
     /// <summary>A PEM file; empty: the certificate's file has the key.</summary>
     public string CertificateKey { get; init; } = "";
@@ -83,20 +80,11 @@ public sealed record HttpSettings(bool IsEnabled, string Hostname, int Port, int
 
 /// <param name="OtlpEndpoint">Null: metrics and traces are sent nowhere.</param>
 /// <param name="IsOtlpOverHttp">Protobuf over HTTP; otherwise gRPC.</param>
-public sealed record TelemetrySettings(Uri? OtlpEndpoint, bool IsOtlpOverHttp, TimeSpan MetricsInterval);
+internal sealed record TelemetrySettings(Uri? OtlpEndpoint, bool IsOtlpOverHttp, TimeSpan MetricsInterval);
 
 /// <summary>A node's settings: hocon/reference.conf, typed and validated. Read once, when the node starts.</summary>
-public sealed partial record DynamoSettings(
-    NodeSettings Node, ClusterSettings Cluster, int Partitions, BucketOptions Bucket, LimitSettings Limits, TimeoutSettings Request,
-    GossipSettings Gossip, ClockSettings Clock, HintSettings Hints, AntiEntropySettings AntiEntropy, TransferSettings Transfers, TombstoneSettings Tombstones,
-    BackgroundSettings Background, StorageSettings Storage, HttpSettings Http, TelemetrySettings Telemetry, int RandomSeed)
+public sealed partial record DynamoSettings
 {
-    private static readonly string[] Obsolete =
-    [
-        "dynamo.storage.recent-bytes", "dynamo.transfers.interval", "dynamo.background.work-share",
-        "dynamo.background.busy-pause",
-    ];
-
     private static readonly string[] LogLevels = ["OFF", "ERROR", "WARNING", "INFO", "DEBUG"];
     private const string Transport = "akka.remote.dot-netty.tcp";
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
@@ -108,62 +96,76 @@ public sealed partial record DynamoSettings(
     // Room in a message for keys, names of writes and the envelope.
     internal const int MessageOverhead = 1 << 20;
 
-    /// <summary>All defaults, for <see cref="Config.WithFallback"/>.</summary>
-    public static Config Reference { get; } = ConfigurationFactory.FromResource("reference.conf", typeof(DynamoSettings).Assembly);
+    private DynamoSettings(SettingsReader all)
+    {
+        var cluster = all.Section("cluster");
+        var storage = WithMemory(ReadStorage(all.Section("storage")), all);
+        var sizing = ReadSizing(all.Section("request"), storage.MemoryBytes);
+        Node = ReadNode(all.Section("node"));
+        Cluster = ReadCluster(cluster, [.. cluster.TextList("seeds").Select(seed => Address(cluster, seed))], Node.Id);
+        Partitions = ReadPartitions(all.Section("ring"));
+        Bucket = ReadBucket(all.Section("bucket"));
+        Limits = ReadLimits(all.Section("limits"), sizing);
+        Request = ReadRequest(all.Section("request"), sizing);
+        Gossip = ReadGossip(all.Section("gossip"));
+        Clock = new(all.Section("clock").Duration("max-skew", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)));
+        Hints = ReadHints(all.Section("hints"));
+        AntiEntropy = ReadAntiEntropy(all.Section("anti-entropy"));
+        Transfers = ReadTransfers(all.Section("transfers"));
+        Tombstones = ReadTombstones(all.Section("tombstones"));
+        Background = ReadBackground(all.Section("background"));
+        Storage = storage with { Rename = FormerName.Read(cluster) };
+        Http = ReadHttp(all.Section("http"), sizing);
+        Telemetry = ReadTelemetry(all.Section("telemetry"));
+        RandomSeed = all.Number("random-seed", 0, int.MaxValue);
+        Links = LinkSettings.Read(all.Section("links"));
+    }
 
-    public LinkSettings Links { get => field ?? LinkSettings.Read(new SettingsReader(Reference, "dynamo.links")); init; }
+    /// <summary>All defaults, for <see cref="Config.WithFallback"/>.</summary>
+    internal static Config Reference { get; } = ConfigurationFactory.FromResource("reference.conf", typeof(DynamoSettings).Assembly);
+
+    internal NodeSettings Node { get; init; }
+
+    internal ClusterSettings Cluster { get; init; }
+
+    internal int Partitions { get; init; }
+
+    internal BucketOptions Bucket { get; init; }
+
+    internal LimitSettings Limits { get; init; }
+
+    internal TimeoutSettings Request { get; init; }
+
+    internal GossipSettings Gossip { get; init; }
+
+    internal ClockSettings Clock { get; init; }
+
+    internal HintSettings Hints { get; init; }
+
+    internal AntiEntropySettings AntiEntropy { get; init; }
+
+    internal TransferSettings Transfers { get; init; }
+
+    internal TombstoneSettings Tombstones { get; init; }
+
+    internal BackgroundSettings Background { get; init; }
+
+    internal StorageSettings Storage { get; init; }
+
+    internal HttpSettings Http { get; init; }
+
+    internal TelemetrySettings Telemetry { get; init; }
+
+    internal int RandomSeed { get; init; }
+
+    internal LinkSettings Links { get; init; }
 
     /// <param name="given">The node's own file, without fallbacks.</param>
     /// <exception cref="SettingsException">A key is not a setting, or a value is not allowed.</exception>
-    public static DynamoSettings From(Config given)
+    internal static DynamoSettings From(Config given)
     {
         RefuseUnknown(given);
-        var all = new SettingsReader(given.WithFallback(Reference), "dynamo");
-        var seeds = all.Section("cluster").TextList("seeds").Select(s => Address(all.Section("cluster"), s));
-        var node = ReadNode(all.Section("node"));
-        var storage = WithMemory(ReadStorage(all.Section("storage")), all);
-        var sizing = ReadSizing(all.Section("request"), storage.MemoryBytes);
-        var settings = new DynamoSettings(
-            node,
-            ReadCluster(all.Section("cluster"), [.. seeds], node.Id),
-            ReadPartitions(all.Section("ring")),
-            ReadBucket(all.Section("bucket")),
-            ReadLimits(all.Section("limits"), sizing),
-            new TimeoutSettings(
-                all.Section("request").Duration("replica-timeout", Millisecond, Minute),
-                all.Section("request").Duration("timeout", Millisecond, Minute))
-            { Coordinators = sizing.Coordinators },
-            ReadGossip(all.Section("gossip")),
-            new ClockSettings(all.Section("clock").Duration("max-skew", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1))),
-            new HintSettings(
-                all.Section("hints").Number("max", 0, int.MaxValue),
-                all.Section("hints").LongSize("max-bytes", 0, 1L << 40),
-                all.Section("hints").Number("batch", 1, 10_000),
-                all.Section("hints").Duration("interval", Millisecond, Minute)),
-            new AntiEntropySettings(
-                all.Section("anti-entropy").Duration("interval", Millisecond, Minute),
-                all.Section("anti-entropy").Number("scan-batch", 1, 100_000),
-                all.Section("anti-entropy").Duration("scan-pause", TimeSpan.Zero, Minute)),
-            new TransferSettings(
-                all.Section("transfers").Duration("interval", Millisecond, Minute),
-                all.Section("transfers").Duration("retry-interval", Millisecond, Minute),
-                all.Section("transfers").Size("chunk-bytes", 1 << 10, 8 << 20),
-                all.Section("transfers").Duration("compare-timeout", Millisecond, TimeSpan.FromHours(1)),
-                all.Section("transfers").Duration("drop-delay", TimeSpan.Zero, TimeSpan.FromDays(1)))
-            { Streams = all.Section("transfers").Number("streams", 1, 64) },
-            new TombstoneSettings(
-                all.Section("tombstones").Duration("interval", Millisecond, Minute),
-                all.Section("tombstones").Duration("grace", TimeSpan.FromSeconds(1), TimeSpan.FromDays(30)),
-                all.Section("tombstones").Number("batch", 1, 10_000)),
-            new BackgroundSettings(
-                all.Section("background").Duration("target-latency", Millisecond, Minute),
-                new WorkLimits(all.Section("background").Fraction("work-share", 0.01, 1), all.Section("background").Duration("busy-pause", TimeSpan.Zero, Minute)))
-            { Rate = all.Section("background").LongSize("rate", BackgroundSettings.MinRate, 1L << 40) },
-            storage with { Rename = FormerName.Read(all.Section("cluster")) },
-            ReadHttp(all.Section("http"), sizing),
-            ReadTelemetry(all.Section("telemetry")),
-            all.Number("random-seed", 0, int.MaxValue))
-        { Links = LinkSettings.Read(all.Section("links")) };
+        var settings = new DynamoSettings(new SettingsReader(given.WithFallback(Reference), "dynamo"));
         CheckFrame(given, settings);
         var akka = new SettingsReader(given.WithFallback(Reference), "akka");
         if (!LogLevels.Contains(akka.Text("loglevel"), StringComparer.OrdinalIgnoreCase)) throw akka.Refused("loglevel", string.Join(" or ", LogLevels));
@@ -179,11 +181,6 @@ public sealed partial record DynamoSettings(
         if (new SettingsReader(given, Transport).Size("maximum-frame-size", 0, int.MaxValue) < needed)
             throw new SettingsException($"{AgreedSettings.FrameSize} = {given.GetString(AgreedSettings.FrameSize)} is less than {needed} bytes, which the largest value and batch need (dynamo.limits)");
     }
-
-    /// <summary>A warning for each setting that is still accepted, has no effect, and differs from its default.</summary>
-    public static IEnumerable<string> ObsoleteIn(Config config) => Obsolete
-        .Where(path => config.GetString(path, null) is { } value && value != Reference.GetString(path, null))
-        .Select(path => $"{path} no longer has any effect: remove it");
 
     private static void RefuseUnknown(Config given)
     {
@@ -263,6 +260,40 @@ public sealed partial record DynamoSettings(
         limits.Size("batch-bytes", 1 << 10, 8 << 20),
         limits.Size("record-bytes", 1 << 10, 12 << 20));
 
+    private static TimeoutSettings ReadRequest(SettingsReader request, NodeSizing sizing) => new(
+        request.Duration("replica-timeout", Millisecond, Minute),
+        request.Duration("timeout", Millisecond, Minute))
+    { Coordinators = sizing.Coordinators };
+
+    private static HintSettings ReadHints(SettingsReader hints) => new(
+        hints.Number("max", 0, int.MaxValue),
+        hints.LongSize("max-bytes", 0, 1L << 40),
+        hints.Number("batch", 1, 10_000),
+        hints.Duration("interval", Millisecond, Minute));
+
+    private static AntiEntropySettings ReadAntiEntropy(SettingsReader antiEntropy) => new(
+        antiEntropy.Duration("interval", Millisecond, Minute),
+        antiEntropy.Number("scan-batch", 1, 100_000),
+        antiEntropy.Duration("scan-pause", TimeSpan.Zero, Minute));
+
+    private static TransferSettings ReadTransfers(SettingsReader transfers) => new(
+        transfers.Duration("retry-interval", Millisecond, Minute),
+        transfers.Size("chunk-bytes", 1 << 10, 8 << 20),
+        transfers.Duration("compare-timeout", Millisecond, TimeSpan.FromHours(1)),
+        transfers.Duration("drop-delay", TimeSpan.Zero, TimeSpan.FromDays(1)))
+    { Streams = transfers.Number("streams", 1, 64) };
+
+    private static TombstoneSettings ReadTombstones(SettingsReader tombstones) => new(
+        tombstones.Duration("interval", Millisecond, Minute),
+        tombstones.Duration("grace", TimeSpan.FromSeconds(1), TimeSpan.FromDays(30)),
+        tombstones.Number("batch", 1, 10_000));
+
+    private static BackgroundSettings ReadBackground(SettingsReader background) =>
+        new(background.Duration("target-latency", Millisecond, Minute))
+        {
+            Rate = background.LongSize("rate", BackgroundSettings.MinRate, 1L << 40),
+        };
+
     private static GossipSettings ReadGossip(SettingsReader gossip) => new(
         gossip.Duration("interval", Millisecond, Minute),
         gossip.Size("max-message-bytes", 1 << 10, 8 << 20),
@@ -273,7 +304,7 @@ public sealed partial record DynamoSettings(
         gossip.Duration("min-deviation", Millisecond, Minute),
         gossip.Duration("probe-timeout", Millisecond, Minute),
         gossip.Number("probe-peers", 0, 20),
-        gossip.Number(gossip.Text("rumour-peers") is "" ? "suspicion-peers" : "rumour-peers", 1, 20));
+        gossip.Number("suspicion-peers", 1, 20));
 
     private static StorageSettings ReadStorage(SettingsReader storage) => new(
         storage.OneOf("engine", ("rocksdb", "rocksdb"), ("sqlite", "sqlite"), ("memory", "memory")),
@@ -282,7 +313,6 @@ public sealed partial record DynamoSettings(
             storage.OneOf("durability", ("commit", true), ("os", false)),
             storage.Number("commit-writes", 1, 1_000_000),
             storage.Size("commit-bytes", 1, 1 << 30),
-            storage.Size("recent-bytes", 1, 1 << 30),
             storage.Number("queue-writes", 1, 10_000_000),
             storage.LongSize("queue-bytes", 1, 1L << 40)))
     {

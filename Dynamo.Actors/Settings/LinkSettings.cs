@@ -3,7 +3,7 @@ using Dynamo.Core.Links;
 namespace Dynamo.Actors.Settings;
 
 /// <summary>The section dynamo.links.</summary>
-public sealed record LinkSettings(
+internal sealed record LinkSettings(
     TimeSpan Interval, TimeSpan Timeout, TimeSpan CompareInterval, long JournalBytes, long WindowBytes, long Rate)
 {
     internal static LinkSettings Read(SettingsReader links) => new(

@@ -1,5 +1,4 @@
 namespace Dynamo.Actors.Settings;
 
 /// <summary>An invalid setting. The message names the key, the value and what is allowed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SettingsException(string message) : Exception(message);
+internal sealed class SettingsException(string message) : Exception(message);

@@ -1,7 +1,6 @@
 namespace Dynamo.Actors.Settings;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Spelling
+internal static class Spelling
 {
     // Levenshtein distance; the words are short and few.
     public static int Distance(string a, string b)

@@ -8,8 +8,7 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Storage;
 
 /// <summary>A write that this node coordinates; its store mints the dot. Never leaves the process.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MintItem(Mint Mint)
+internal readonly record struct MintItem(Mint Mint)
 {
     /// <summary>Whether other replicas may get the write before it is on this node's disk.</summary>
     public bool MaySpreadEarly => Mint.MaySpreadEarly;
@@ -19,8 +18,7 @@ public readonly record struct MintItem(Mint Mint)
 }
 
 /// <param name="Notify">Gets <see cref="DotsAssigned"/> before the fsync.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MintBatch(ImmutableArray<MintItem> Items, IActorRef? Notify = null);
+internal sealed record MintBatch(ImmutableArray<MintItem> Items, IActorRef? Notify = null);
 
 /// <summary>The store has applied the batch and is syncing it. <see cref="Minted"/> or a failure follows.</summary>
 internal sealed record DotsAssigned(MintBatch Batch, ImmutableArray<Applied> Applied);
@@ -30,8 +28,7 @@ internal sealed record DotsAssigned(MintBatch Batch, ImmutableArray<Applied> App
 internal sealed record StepsApplied(StepBatch Batch, Vote[] Votes);
 
 /// <summary>The result of each write of a <see cref="MintBatch"/>, in the same order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Minted(ImmutableArray<Applied> Applied, bool Synced);
+internal sealed record Minted(ImmutableArray<Applied> Applied, bool Synced);
 
 /// <summary>
 /// The node is about to stop, and is to get no record that no peer has. Returned once the store has committed every write that

@@ -4,8 +4,7 @@ using System.Runtime.CompilerServices;
 namespace Dynamo.Actors.Telemetry;
 
 /// <summary>Counts events. The count is shown from the start, as 0: to a monitor, a counter that is absent may mean anything.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EventCounter
+internal sealed class EventCounter
 {
     private long _count;
 
@@ -17,8 +16,7 @@ public sealed class EventCounter
 
 /// <summary>Counts events by kind, as <see cref="EventCounter"/> does.</summary>
 /// <typeparam name="TKind">Of bytes from 0 on, without gaps.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EventCounter<TKind>
+internal sealed class EventCounter<TKind>
     where TKind : struct, Enum
 {
     private readonly long[] _counts;

@@ -7,8 +7,7 @@ namespace Dynamo.Actors.Telemetry;
 /// <summary>
 /// What happens on the node, as metrics under the meter <see cref="MeterName"/>; what state it is in, Node/NodeGauges.cs shows. All are in docs/reference/metrics.md.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class NodeMetrics
+internal static class NodeMetrics
 {
     public const string MeterName = "Dynamo";
 

@@ -2,8 +2,7 @@ using System.Reflection;
 
 namespace Dynamo.Actors.Telemetry;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ProductVersion
+internal static class ProductVersion
 {
     /// <summary>The version that a node reports.</summary>
     public static string Text { get; } =

@@ -6,8 +6,7 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Telemetry;
 
 /// <summary>Measures the requests of clients that the node coordinates. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RequestMeter
+internal sealed class RequestMeter
 {
     /// <summary>Buckets that metrics name. Clients make buckets as they like, and each name costs a monitor some dozens of series.</summary>
     public const int MaxBuckets = 50;

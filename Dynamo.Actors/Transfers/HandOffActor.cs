@@ -18,8 +18,7 @@ namespace Dynamo.Actors.Transfers;
 /// plan, a late write, a bucket whose N was lowered. A record is dropped once every owner has responded, and enough of them hold it.
 /// Dynamo.Core/Transfers decides each step.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HandOffActor : BackgroundJob
+internal sealed class HandOffActor : BackgroundJob
 {
     private static readonly TimeSpan PagePause = TimeSpan.FromMilliseconds(20);
     private readonly DynamoSettings _settings;

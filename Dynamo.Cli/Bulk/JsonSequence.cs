@@ -24,8 +24,6 @@ internal sealed class JsonSequence(TextInput input, IRecordFinder finder, bool a
     public IEnumerable<string> Read()
     {
         using var utf8 = input.OpenUtf8();
-        _filled = utf8.ReadAtLeast(_buffer, Encoding.UTF8.Preamble.Length, throwOnEndOfStream: false);
-        if (_buffer.AsSpan(0, _filled).StartsWith(Encoding.UTF8.Preamble)) _parsed = Encoding.UTF8.Preamble.Length;
         while (true)
         {
             while (NextInBuffer() is { } record) yield return record;

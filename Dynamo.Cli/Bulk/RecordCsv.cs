@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
-using Dynamo.Cli.Input;
 using Dynamo.Client;
 using Dynamo.Client.DataTypes;
 using Dynamo.Core.Ring;
@@ -68,7 +67,7 @@ internal static partial class RecordCsv
     private static string Escape(ReadOnlySpan<byte> bytes)
     {
         var text = Encoding.UTF8.GetString(bytes);
-        if (!Utf8.IsValid(bytes) || text.Any(c => c == TextInput.Undecodable || (char.IsControl(c) && c != '\n')))
+        if (!Utf8.IsValid(bytes) || text.Any(c => char.IsControl(c) && c != '\n'))
             return Binary + Convert.ToBase64String(bytes);
         return NeedsApostrophe.IsMatch(text) ? $"'{text}" : text;
     }

@@ -31,6 +31,20 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
     /// <exception cref="InvalidDataException">The rest of the file cannot be read.</exception>
     public IEnumerable<Row> Read()
     {
+        try
+        {
+            return ReadInItsFormat();
+        }
+        catch (DecoderFallbackException)
+        {
+            throw InvalidText();
+        }
+    }
+
+    private IEnumerable<Row> ReadInItsFormat()
+    {
+        // Workbooks, and UTF-16 without a byte order mark, may begin with bytes that are valid UTF-8.
+        if (input.Head(8).Contains('\0')) throw InvalidText();
         // Look ahead no further than needed: a pipe may be slow.
         var start = input.Head(input.Head(8).Trim() is "" or "{" ? 4096 : 8).TrimStart();
         if (start.StartsWith("$ion_1_0", StringComparison.Ordinal))
@@ -55,7 +69,7 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
         return Bounded(rows, "if it holds an array of records, name that field with --array");
     }
 
-    /// <summary>Reports a record that is too large to read, with its place and likely cause.</summary>
+    /// <summary>Reports invalid text or a record that is too large to read, with its place and likely cause.</summary>
     private IEnumerable<Row> Bounded(IEnumerable<Row> rows, string advice)
     {
         using var reading = rows.GetEnumerator();
@@ -66,6 +80,10 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
             try
             {
                 return reading.MoveNext();
+            }
+            catch (DecoderFallbackException)
+            {
+                throw InvalidText();
             }
             catch (InvalidDataException e) when (input.IsPastLimit)
             {
@@ -153,8 +171,6 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
         var sample = new CsvSample(
             input.Head(CsvSample.MaxBytes), IsCut: input.HasAtLeast(CsvSample.MaxBytes), layout.HasQuoting);
         var header = CsvHeader.Find(sample, layout);
-        if (header.Names.Any(name => name.Contains(TextInput.Undecodable)))
-            throw new InvalidDataException($"the header is {WrongEncoding()}");
         if (header.WhyLikeData(layout) is { } doubt) throw new InvalidDataException(doubt);
         if (header.Warning is { } warning) warn(warning);
         var (isComplete, hasSortColumn) = (header.IsCompleteExport(), header.HasSortColumn());
@@ -199,7 +215,6 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
     {
         try
         {
-            if (text.Contains(TextInput.Undecodable)) throw new BadRecordException(WrongEncoding());
             var record = parse();
             if (record.Key.Bytes.IsEmpty) throw new BadRecordException("the key is empty");
             if (record.Key.Sort is { Bytes.IsEmpty: true }) throw new BadRecordException("the sort key is empty");
@@ -212,8 +227,12 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
         }
     }
 
-    private string WrongEncoding() =>
-        $"not valid {input.Encoding.WebName}: name the file's encoding, such as --encoding windows-1252";
+    private InvalidDataException InvalidText()
+    {
+        var place = _place.Number > 1 ? $" somewhere from {_place} on" : "";
+        return new($"the text is not valid {input.Encoding.WebName}{place}: save the file as CSV in UTF-8, or name its "
+            + "encoding, such as --encoding windows-1252");
+    }
 
     [GeneratedRegex(@"""(?<name>[^""\\]{1,64})""\s*:\s*\[\s*\{", RegexOptions.NonBacktracking)]
     private static partial Regex ArrayOfObjects();

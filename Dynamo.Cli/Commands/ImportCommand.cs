@@ -7,6 +7,7 @@ using Dynamo.Cli.Shared;
 using Dynamo.Cli.Shell;
 using Dynamo.Client;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Wire;
 
 namespace Dynamo.Cli.Commands;
 
@@ -52,7 +53,7 @@ internal sealed class ImportCommand
         Text("--columns", "Names the columns of a CSV file that has no header, such as id,name,email.");
 
     private readonly Option<string?> _encoding =
-        Text("--encoding", "A legacy encoding, such as windows-1252. UTF-8 and UTF-16 are detected.");
+        Text("--encoding", "The encoding of a file without a byte order mark, such as windows-1252. Default: UTF-8.");
 
     private readonly Option<TimeSpan?> _ttl =
         CommandLine.Ttl("Time to live of values without an expiry. Default: the bucket's with --key, else never.");
@@ -187,7 +188,8 @@ internal sealed class ImportCommand
     private async Task ReadAsync(ParseResult parsed, string path, Func<Stream, TextInput, FileLayout, Task> read)
     {
         var name = NameOf(path);
-        var encoding = parsed.GetValue(_encoding) is { } given ? TextInput.EncodingNamed(given) : null;
+        var encoding = parsed.GetValue(_encoding) is not { } given ? null : StrictText.Named(given)
+            ?? throw new UsageException($"unknown encoding '{given}': expected a name such as windows-1252 or shift_jis");
         var layout = Layout(parsed) with { Format = _bulk.Format(parsed, path) };
         try
         {

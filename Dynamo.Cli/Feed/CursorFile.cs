@@ -1,5 +1,4 @@
 using System.Text;
-using Dynamo.Cli.Input;
 using Dynamo.Cli.Shared;
 
 namespace Dynamo.Cli.Feed;
@@ -18,8 +17,6 @@ internal sealed class CursorFile
     /// <summary>Null: the file does not exist yet.</summary>
     public string? Cursor { get; private set; }
 
-    private string Partial => $"{_target}.partial";
-
     /// <summary>Reads the file if it exists, and checks that it can be replaced.</summary>
     /// <exception cref="UsageException">The file is empty, or cannot be read or replaced.</exception>
     public static CursorFile Open(string path)
@@ -29,13 +26,9 @@ internal sealed class CursorFile
             throw new UsageException($"--cursor-file '{path}' is not a file name");
         try
         {
-            // A rename would replace the link itself.
-            var given = new FileInfo(path);
-            var target = given.LinkTarget is null ? given : given.ResolveLinkTarget(returnFinalTarget: true)!;
-            var file = new CursorFile(path, target.FullName);
-            if (target.Exists) file.Cursor = file.Read();
-            file.CreatePartial().Dispose();
-            File.Delete(file.Partial);
+            var file = new CursorFile(path, AtomicFile.TargetOf(path));
+            if (File.Exists(file._target)) file.Cursor = file.Read();
+            AtomicFile.CheckWritable(file._target);
             return file;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
@@ -52,12 +45,7 @@ internal sealed class CursorFile
         if (cursor == Cursor) return;
         try
         {
-            using (var partial = CreatePartial())
-            {
-                partial.Write(Encoding.ASCII.GetBytes($"{cursor}\n"));
-                partial.Flush(flushToDisk: true);
-            }
-            File.Move(Partial, _target, overwrite: true);
+            AtomicFile.Write(_target, Encoding.ASCII.GetBytes($"{cursor}\n"));
             Cursor = cursor;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -71,17 +59,10 @@ internal sealed class CursorFile
         // Devices and FIFOs report a length of zero, so they are neither read nor replaced.
         var length = new FileInfo(_target).Length;
         if (length > MaxBytes) throw new InvalidDataException("it is too large to hold a cursor");
-        using var input = length == 0 ? null : new TextInput(File.OpenRead(_target));
+        var text = length == 0 ? "" : File.ReadAllText(_target);
         // Starting over in place of a lost cursor would silently miss deletes.
-        return input?.Reader.ReadToEnd().TrimStart('\uFEFF').Trim() is [_, ..] cursor ? cursor
+        return text.Trim() is [_, ..] cursor ? cursor
             : throw new UsageException(
                 $"the cursor file {Name} is empty: to start at --from, name a file that does not exist");
-    }
-
-    // A killed run may have left one.
-    private FileStream CreatePartial()
-    {
-        File.Delete(Partial);
-        return new FileStream(Partial, FileMode.CreateNew, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
     }
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
@@ -154,10 +155,7 @@ internal sealed partial class ClusterFolder(string path)
         try
         {
             Directory.CreateDirectory(Path);
-            // Written to a temporary file and renamed: if the CLI is killed, either the old or the new file is intact.
-            System.IO.File.WriteAllText(file + ".new", text);
-            if (!OperatingSystem.IsWindows() && System.IO.File.Exists(file)) System.IO.File.SetUnixFileMode(file + ".new", System.IO.File.GetUnixFileMode(file));
-            System.IO.File.Move(file + ".new", file, overwrite: true);
+            AtomicFile.Write(file, Encoding.UTF8.GetBytes(text));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

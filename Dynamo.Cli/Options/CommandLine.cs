@@ -92,17 +92,14 @@ internal static partial class CommandLine
     public static string? NoText(IEnumerable<string> words) =>
         words.Any(w => w.Contains('\uFFFD')) ? "an argument is not UTF-8: use --hex for binary keys and --value-file for binary values." : null;
 
-    /// <summary>Describes the error in a command line; for an unknown command, suggests one and lists the known ones.</summary>
+    /// <summary>Describes the error in a command line; for an unknown command, lists the known ones.</summary>
     public static string Mistake(ParseResult parsed)
     {
         var parent = parsed.CommandResult.Command;
         if (parent.Subcommands.Count == 0) return WithoutTypes(parsed.Errors[0].Message) + QuotingHint(parsed);
         var known = string.Join(", ", parent.Subcommands.Select(c => c.Name));
         if (parsed.UnmatchedTokens is not [var word, ..]) return $"expected a command: {known}.";
-        var mistake = $"'{word.ReplaceLineEndings(" ")}' is not a command";
-        return CommandSuggestion.For(word, parent) is [_, ..] close
-            ? $"{mistake}: did you mean {string.Join(" or ", close.Select(name => $"'{name}'"))}? The commands are {known}."
-            : $"{mistake}: expected one of {known}.";
+        return $"'{word.ReplaceLineEndings(" ")}' is not a command: expected one of {known}.";
     }
 
     // Surplus words after a value are mostly its rest: a shell splits unquoted JSON at its spaces, and bash at its commas too.

@@ -2,6 +2,7 @@ using System.Runtime.Versioning;
 using System.Security.AccessControl;
 using System.Security.Principal;
 using System.Text;
+using Dynamo.Cli.Shared;
 using Dynamo.Remoting;
 
 namespace Dynamo.Cli.Security;
@@ -26,18 +27,8 @@ internal sealed record PrivateFile(string Path)
 
     public void Write(byte[] content)
     {
-        // A rename would replace a symbolic link itself.
-        var given = new FileInfo(Path);
-        var target = given.LinkTarget is null ? given.FullName : given.ResolveLinkTarget(returnFinalTarget: true)!.FullName;
-        var partial = $"{target}.partial";
-        given.Directory!.Create();
-        File.Delete(partial);
-        using (var stream = OperatingSystem.IsWindows() ? CreateOnWindows(partial) : CreateOnUnix(partial))
-        {
-            stream.Write(content);
-            stream.Flush(flushToDisk: true);
-        }
-        File.Move(partial, target, overwrite: true);
+        new FileInfo(Path).Directory!.Create();
+        AtomicFile.Write(Path, content, path => OperatingSystem.IsWindows() ? CreateOnWindows(path) : CreateOnUnix(path));
     }
 
     [UnsupportedOSPlatform("windows")]

@@ -1,4 +1,3 @@
-using Dynamo.Cli.Input;
 using Dynamo.Cli.Output;
 
 namespace Dynamo.Cli.Shell;
@@ -17,17 +16,12 @@ internal sealed class ShellLines
     private static readonly string HistoryFile = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".dynamo_history");
     private readonly List<string> _history = [];
     private readonly LineEditor? _editor;
-    private readonly TextInput? _script;
     private CancellationTokenSource? _running;
 
     public ShellLines(ShellCompletion completion)
     {
-        if (Console.IsInputRedirected)
-        {
-            _script = new TextInput(Console.OpenStandardInput());
-            // 'resolve' reads its answer from the script's next line.
-            Console.SetIn(_script.Reader);
-        }
+        // Unlike the console's own reader, this one honours a script's byte order mark.
+        if (Console.IsInputRedirected) Console.SetIn(new StreamReader(Console.OpenStandardInput()));
         if (!IsTerminal) return;
         _editor = new LineEditor(Prompt, _history, completion.Of);
         LoadHistory();
@@ -43,7 +37,7 @@ internal sealed class ShellLines
     public async Task<string?> NextAsync(string? bucket, CancellationToken cancellation)
     {
         // A read of standard input cannot be cancelled, and must not hold up Ctrl-C.
-        if (_editor is null) return await Task.Run(ReadPlainLine, cancellation).WaitAsync(cancellation);
+        if (_editor is null) return await Task.Run(Console.In.ReadLine, cancellation).WaitAsync(cancellation);
         _editor.Prompt = bucket is null ? Prompt : $"dynamo {TerminalText.Line(bucket)}> ";
         var line = _editor.Read();
         if (!string.IsNullOrWhiteSpace(line)) Remember(line);
@@ -52,9 +46,6 @@ internal sealed class ShellLines
 
     /// <summary>At a terminal, Ctrl-C ends the command that runs, and the shell goes on.</summary>
     public CancellationTokenSource Running(CancellationToken cancellation) => _running = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-
-    private string? ReadPlainLine() =>
-        _script is null ? Console.In.ReadLine() : _script.ReadLine()?.Replace(TextInput.Undecodable, '\uFFFD');
 
     private void OnInterrupt(object? sender, ConsoleCancelEventArgs pressed)
     {

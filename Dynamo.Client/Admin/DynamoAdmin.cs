@@ -38,14 +38,14 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
         NodeStatus.Of(await _nodes.StatusAsync(node, timeout, cancellation).ConfigureAwait(false));
 
     /// <summary>Like <see cref="StatusAsync"/>, but null when the node does not answer in time.</summary>
-    public Task<NodeStatus?> TryStatusAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default) =>
+    internal Task<NodeStatus?> TryStatusAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default) =>
         NodeQuestions.MaybeAsync(() => StatusAsync(node, timeout, cancellation));
 
     /// <summary>The member's status, or null when it does not answer in time or another node has its address now.</summary>
     /// <param name="member">The member to ask.</param>
     /// <param name="timeout">How long to wait for the answer.</param>
     /// <param name="cancellation">Cancels the wait.</param>
-    public Task<NodeStatus?> StatusOfAsync(MemberInfo member, TimeSpan timeout, CancellationToken cancellation = default) =>
+    internal Task<NodeStatus?> StatusOfAsync(MemberInfo member, TimeSpan timeout, CancellationToken cancellation = default) =>
         NodeQuestions.MaybeAsync(() => _nodes.StatusOfAsync(member, timeout, cancellation));
 
     /// <summary>Gets the cluster's members, ring and buckets as the node sees them.</summary>
@@ -136,7 +136,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
         new Introduction(_nodes, contact, newcomer, timeout, cancellation).RunAsync();
 
     /// <summary>Makes a node gossip with another one at once, instead of in some later round. Does not wait for the result.</summary>
-    public void Introduce(NodeAddress node, NodeAddress to) => _nodes.Introduce(node, to);
+    internal void Introduce(NodeAddress node, NodeAddress to) => _nodes.Introduce(node, to);
 
     internal async Task<int> StageAsync(
         NodeAddress contact, NodeId node, ChangeKind kind, NodeId? by, TimeSpan timeout, CancellationToken cancellation = default)
@@ -248,7 +248,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <summary>Like <see cref="CommitAsync"/>, but does not wait for the other nodes: gossip decides later whether this plan or another one wins.</summary>
     /// <exception cref="DynamoBadRequestException">As for <see cref="CommitAsync"/>.</exception>
     /// <inheritdoc cref="StatusAsync"/>
-    public Task SubmitAsync(NodeAddress contact, PlanReport plan, TimeSpan timeout, CancellationToken cancellation = default) =>
+    internal Task SubmitAsync(NodeAddress contact, PlanReport plan, TimeSpan timeout, CancellationToken cancellation = default) =>
         SubmitPlanAsync(contact, plan.Plan, timeout, cancellation);
 
     internal Task SubmitPlanAsync(

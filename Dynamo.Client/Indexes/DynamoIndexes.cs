@@ -36,10 +36,6 @@ public static class DynamoIndexes
     /// Opens an index that was declared in the cluster. It sends no request, and may be called for each lookup.
     /// </summary>
     /// <exception cref="DynamoBadRequestException">A name is invalid.</exception>
-    public static DeclaredIndex DeclaredIndex(this DynamoClient client, string bucket, string name) =>
-        ((IDynamoClient)client).DeclaredIndex(bucket, name);
-
-    /// <inheritdoc cref="DeclaredIndex(DynamoClient, string, string)"/>
     public static DeclaredIndex DeclaredIndex(this IDynamoClient client, string bucket, string name)
     {
         ArgumentNullException.ThrowIfNull(client);
@@ -47,7 +43,7 @@ public static class DynamoIndexes
         return new(client, bucket, name);
     }
 
-    /// <inheritdoc cref="DeclaredIndex(DynamoClient, string, string)"/>
+    /// <inheritdoc cref="DeclaredIndex(IDynamoClient, string, string)"/>
     /// <remarks>
     /// If the bucket is injected and declares this index, a lookup fails with the code no-index while the cluster's
     /// index of that name would give other results.

@@ -53,7 +53,7 @@ public sealed class BucketNeeds
 /// <param name="Name">The bucket's name.</param>
 /// <param name="Needs">Valid.</param>
 /// <param name="ValueType">Null: no typed bucket is registered.</param>
-/// <param name="StoredNames">Null: the bucket has none of our JSON codecs.</param>
+/// <param name="StoredNames">Null: the bucket does not use the document codec.</param>
 internal sealed record DeclaredBucket(string Name, BucketNeeds Needs, Type? ValueType, StoredNames? StoredNames)
 {
     /// <summary>The typed bucket was given no resolver, not even one that refuses.</summary>

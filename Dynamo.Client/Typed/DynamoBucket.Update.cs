@@ -1,3 +1,5 @@
+using Dynamo.Core.Indexes;
+
 namespace Dynamo.Client.Typed;
 
 public sealed partial class DynamoBucket<T>
@@ -35,6 +37,7 @@ public sealed partial class DynamoBucket<T>
             var got = await _client.GetAsync(_key, read, cancellation).ConfigureAwait(false);
             var current = bucket.Resolved(key, got);
             if (!condition(current)) return new(new UpdateOutcome<T>(isWritten: false, current), null);
+            if (WhyHides(got) is { } reason) throw new NotSupportedException($"{bucket.Subject(key)}: {reason}");
             var next = mutate(current.Value);
             var elapsed = _clock.Now - started;
             if (KeptMetadata.RemainingTtl(got) is { } remaining && remaining <= elapsed)
@@ -43,6 +46,10 @@ public sealed partial class DynamoBucket<T>
             write = KeptMetadata.WithExpiry(write, got, keepsTtl, elapsed);
             return await DynamoResult.OfAsync(PutAsync(next, got.Context, write, cancellation)).ConfigureAwait(false);
         }
+
+        private string? WhyHides(GetResult got) => _client is DynamoClient { State: { } state }
+            ? bucket.StoredNames?.WhyHides(IndexGeneration.DeclaredIn(state, bucket.Name), got.Values)
+            : null;
 
         private async Task<UpdateOutcome<T>> PutAsync(
             T value, DynamoContext context, RequestSettings settings, CancellationToken cancellation)

@@ -29,7 +29,7 @@ public sealed partial class DynamoBucket<T>
     /// <summary>What the program has declared for the bucket. Null: it is not a declared bucket.</summary>
     internal Schema.BucketNeeds? Needs { get; private init; }
 
-    /// <summary>Null: the codec is not one of our JSON codecs.</summary>
+    /// <summary>Null: the codec is not the document codec.</summary>
     internal StoredNames? StoredNames => StoredNames.Of(_codec);
 
     private bool RequiresLinearizable { get; init; }

@@ -1,8 +1,6 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 
 namespace Dynamo.Client.Typed;
 
@@ -28,7 +26,6 @@ public interface IDynamoCodec<T>
 /// <summary>The codecs that most programs need.</summary>
 public static class DynamoCodec
 {
-    private const string UsesReflection = "Uses reflection. Pass a JsonTypeInfo from the source generator instead.";
     private const string ComparesFields = "Uses reflection to compare each written value with its copy.";
 
     /// <summary>Text, as UTF-8.</summary>
@@ -80,60 +77,11 @@ public static class DynamoCodec
         return DocumentCodec<T>.Of(ReadOnly(options)).ComparingByJson([.. comparedByJson]);
     }
 
-    /// <summary>JSON by System.Text.Json, with the type's own options and no content type.</summary>
-    /// <remarks>
-    /// The default options match names by case and skip unknown fields, which the next write then drops. This codec is
-    /// frozen (docs/reference/json-codecs.md). For new models, use <see cref="Document{T}()"/>.
-    /// </remarks>
-    /// <param name="type">Made by the source generator, so that nothing is found by reflection: <c>MyJsonContext.Default.Cart</c>.</param>
-    /// <typeparam name="T">The type of the values.</typeparam>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IDynamoCodec<T> Json<T>(JsonTypeInfo<T> type) => LegacyJsonCodec<T>.Of(type);
-
-    /// <summary>JSON by System.Text.Json, with exactly these options and no content type.</summary>
-    /// <param name="options">Become read-only. Reuse one instance, since each new one is slow at first.</param>
-    /// <typeparam name="T">The type of the values.</typeparam>
-    [RequiresUnreferencedCode(UsesReflection)]
-    [RequiresDynamicCode(UsesReflection)]
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IDynamoCodec<T> Json<T>(JsonSerializerOptions options) =>
-        Json((JsonTypeInfo<T>)ReadOnly(options).GetTypeInfo(typeof(T)));
-
-    /// <summary>JSON that is shared with other languages: camelCase names, stored as application/json.</summary>
-    /// <remarks>
-    /// Reads accept names in any case, and numbers in quotes. No field is dropped or invented silently: an unknown field
-    /// is kept if its type has a [JsonExtensionData] property, and fails the read otherwise. A read also fails if the
-    /// document lacks a constructor parameter that has no default value. Reads restore private setters and get-only
-    /// properties, and a write that a read would not restore throws <see cref="NotSupportedException"/>. This codec infers
-    /// which members are state, and is frozen (docs/reference/json-codecs.md). For new models, use
-    /// <see cref="Document{T}()"/>.
-    /// </remarks>
-    /// <typeparam name="T">The type of the values.</typeparam>
-    [RequiresUnreferencedCode(UsesReflection)]
-    [RequiresDynamicCode(UsesReflection)]
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IDynamoCodec<T> WebJson<T>() => LegacyJsonCodec<T>.Web(JsonSerializerOptions.Default);
-
-    /// <inheritdoc cref="WebJson{T}()"/>
-    /// <param name="type">From the source generator: <c>MyJsonContext.Default.Cart</c>. Its converters and naming policy apply.</param>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IDynamoCodec<T> WebJson<T>(JsonTypeInfo<T> type) => LegacyJsonCodec<T>.Web(type.Options);
-
-    /// <inheritdoc cref="WebJson{T}()"/>
-    /// <param name="options">
-    /// Their converters and naming policy apply. They become read-only. Reuse one instance, since each new one is slow at first.
-    /// </param>
-    [RequiresUnreferencedCode(UsesReflection)]
-    [RequiresDynamicCode(UsesReflection)]
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IDynamoCodec<T> WebJson<T>(JsonSerializerOptions options) => LegacyJsonCodec<T>.Web(ReadOnly(options));
-
     /// <summary>Whether the codec is one of this package that returns a new array for each value.</summary>
-    internal static bool MakesOwnBytes<T>(IDynamoCodec<T> codec) =>
-        codec is DocumentCodec<T> or LegacyJsonCodec<T> or TextCodec;
+    internal static bool MakesOwnBytes<T>(IDynamoCodec<T> codec) => codec is DocumentCodec<T> or TextCodec;
 
-    [RequiresUnreferencedCode(UsesReflection)]
-    [RequiresDynamicCode(UsesReflection)]
+    [RequiresUnreferencedCode(ComparesFields)]
+    [RequiresDynamicCode(ComparesFields)]
     private static JsonSerializerOptions ReadOnly(JsonSerializerOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Dynamo.Client.Typed;
 
-/// <summary>The options and the read path that the JSON codecs share.</summary>
+/// <summary>The document codec's options, and the errors of its reads.</summary>
 internal static class JsonValues
 {
     public const string ContentType = "application/json";
@@ -30,15 +30,11 @@ internal static class JsonValues
     public static FormatException Unreadable(Type type, Exception cause, ReadOnlySpan<byte> bytes) =>
         new($"the value is not valid JSON for {type.Name}: {cause.Message}{AdviceFor(cause, bytes)}", cause);
 
-    /// <inheritdoc cref="CaseTwins.Behind"/>
-    public static (string First, string Second)? TwinsBehind(Exception cause, ReadOnlySpan<byte> bytes) =>
-        CaseTwins.Behind(cause, WithoutBom(bytes));
-
     private static string AdviceFor(Exception cause, ReadOnlySpan<byte> bytes)
     {
         if (cause.Message.Contains("could not be mapped", StringComparison.Ordinal))
             return " Add the property to that type, or a [JsonExtensionData] property that keeps unknown fields.";
-        if (TwinsBehind(cause, bytes) is not var (first, second)) return "";
+        if (CaseTwins.Behind(cause, WithoutBom(bytes)) is not var (first, second)) return "";
         return $" The keys '{first}' and '{second}' differ only by case: "
             + "remove one of them in a bucket with the codec Document<JsonObject>.";
     }

@@ -4,19 +4,15 @@ using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Typed;
 
-/// <summary>The names under which one of our JSON codecs stores the members of its type.</summary>
+/// <summary>The names under which the document codec stores the members of its type.</summary>
 internal sealed class StoredNames(JsonTypeInfo root)
 {
     // Ends the walk through a collection whose elements are of its own type.
     private const int MaxDepth = 64;
 
-    /// <returns>Null: the codec is not one of our JSON codecs.</returns>
-    public static StoredNames? Of<T>(IDynamoCodec<T> codec) => codec switch
-    {
-        DocumentCodec<T> document => new(document.WritingContract),
-        LegacyJsonCodec<T> legacy => new(legacy.WritingContract),
-        _ => null,
-    };
+    /// <returns>Null: the codec is not the document codec.</returns>
+    public static StoredNames? Of<T>(IDynamoCodec<T> codec) =>
+        codec is DocumentCodec<T> document ? new(document.WritingContract) : null;
 
     /// <summary>Corrects the case of an index's path.</summary>
     /// <returns>The path itself if the codec writes it, or writes nothing that differs from it only in case.</returns>
@@ -24,6 +20,24 @@ internal sealed class StoredNames(JsonTypeInfo root)
     {
         var spellings = SpellingsIn(root, path, depth: 0).ToList();
         return spellings.Count == 0 || spellings.Contains(path) ? path : spellings[0];
+    }
+
+    /// <summary>Says why a rewrite of these values would change the case of a field that an index reads.</summary>
+    /// <returns>Null: the values stay in all the indexes.</returns>
+    public string? WhyHides(IEnumerable<IndexGeneration> indexes, IReadOnlyList<ReadOnlyMemory<byte>> stored)
+    {
+        foreach (var index in indexes)
+        {
+            string?[] paths = [index.Declaration!.Path, index.Declaration.SortPath];
+            foreach (var path in paths.OfType<string>())
+            {
+                var written = Respell(path);
+                if (written == path || !stored.Any(value => FieldSpellings.Of(path, value).Contains(path))) continue;
+                return $"the write would rename the field {path} to {written}, which the index {index.Name} does not "
+                    + "read: keep the stored name with [JsonPropertyName] or a naming policy, or drop the index";
+            }
+        }
+        return null;
     }
 
     private IEnumerable<string> SpellingsIn(JsonTypeInfo? contract, string path, int depth)

@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Dynamo.Client.Typed;
 
 /// <summary>Typed views of a client's buckets.</summary>
@@ -13,11 +11,6 @@ public static class TypedBuckets
     /// Makes one value of siblings; null: a read of differing siblings fails. See <see cref="ConflictResolver"/>.
     /// </param>
     /// <typeparam name="T">The type of the values.</typeparam>
-    public static DynamoBucket<T> Bucket<T>(this DynamoClient client, string name, IDynamoCodec<T> codec, IConflictResolver<T>? resolver = null) =>
-        ((IDynamoClient)client).Bucket(name, codec, resolver);
-
-    /// <inheritdoc cref="Bucket{T}(DynamoClient, string, IDynamoCodec{T}, IConflictResolver{T})"/>
-    [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ only in the receiver.")]
     public static DynamoBucket<T> Bucket<T>(
         this IDynamoClient client, string name, IDynamoCodec<T> codec, IConflictResolver<T>? resolver = null)
     {

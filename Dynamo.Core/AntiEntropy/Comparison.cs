@@ -1,8 +1,7 @@
 namespace Dynamo.Core.AntiEntropy;
 
 /// <summary>The result of comparing a partition with a peer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Comparison
+internal enum Comparison
 {
     /// <summary>This node now has every key that the peer held when the comparison began; after a push, the reverse.</summary>
     Equal,

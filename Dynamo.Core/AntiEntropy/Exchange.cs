@@ -10,15 +10,13 @@ namespace Dynamo.Core.AntiEntropy;
 /// <summary>The limits of one pull.</summary>
 /// <param name="Bytes">Bytes of the node's own sets; a pull that reaches them takes no more keys.</param>
 /// <param name="SizeOf">Gives the bytes of a set on the wire.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PullLimits(int Keys, long Bytes, Func<StorageKey, VersionSet, int> SizeOf);
+internal sealed record PullLimits(int Keys, long Bytes, Func<StorageKey, VersionSet, int> SizeOf);
 
 /// <summary>
 /// One exchange with one peer (section 4.7 of the paper): walks down the hash trees to the keys that differ, then copies their sets both ways. Each event
 /// appends its effects to a list that the caller owns.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Exchange
+internal sealed class Exchange
 {
     private const int MaxMovesFailed = 3;
     private readonly ImmutableArray<RootHash> _roots;

@@ -5,22 +5,18 @@ using Dynamo.Core.Versioning;
 namespace Dynamo.Core.AntiEntropy;
 
 /// <summary>The root of one partition's tree.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RootHash(int Partition, ulong Hash);
+internal readonly record struct RootHash(int Partition, ulong Hash);
 
 /// <summary>A key with the set that one of the two nodes holds.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HeldSet(StorageKey Key, VersionSet Set);
+internal readonly record struct HeldSet(StorageKey Key, VersionSet Set);
 
 /// <summary>A peer's answer for one pulled key.</summary>
 /// <param name="Set">Null: it did not fit into the answer beside the others; ask for it again.</param>
 /// <param name="IsFailed">The peer cannot read the record.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PulledSet(VersionSet? Set, bool IsFailed = false);
+internal readonly record struct PulledSet(VersionSet? Set, bool IsFailed = false);
 
 /// <summary>A node's next action in an exchange. All but the last two are questions: one is open at a time, and one event answers it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ExchangeEffect
+internal abstract record ExchangeEffect
 {
     private ExchangeEffect()
     {

@@ -8,8 +8,7 @@ namespace Dynamo.Core.AntiEntropy;
 /// Chooses the peer and the partitions of the next exchange. The peers take turns, and so do the partitions to begin with: an exchange may end before the last one
 /// (<see cref="TreeWalk"/>).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ExchangeTurns
+internal sealed class ExchangeTurns
 {
     // After this many exchanges with a peer, each partition was among the first ones.
     private const int Rounds = 16;

@@ -9,8 +9,7 @@ namespace Dynamo.Core.AntiEntropy;
 /// The hash trees of all partitions of a node, built by one scan of the store in token order while writes go on: a write behind the scan
 /// updates its tree in O(1), a write ahead of it is left to the scan. Not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Forest
+internal sealed class Forest
 {
     private readonly HashRing _shape;
     private HashTree?[] _trees;

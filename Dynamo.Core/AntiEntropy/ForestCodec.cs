@@ -3,8 +3,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.AntiEntropy;
 
 /// <summary>The format of saved trees: only non-empty leaves, with the number of the last commit that they contain.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ForestCodec
+internal static class ForestCodec
 {
     public static byte[] Save(Forest forest, long commit)
     {

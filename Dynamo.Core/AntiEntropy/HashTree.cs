@@ -7,8 +7,7 @@ namespace Dynamo.Core.AntiEntropy;
 /// A leaf is the XOR of the digests of its keys, so a write updates it in O(1); a node above
 /// the leaves hashes its sixteen children, on demand. Not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HashTree
+internal sealed class HashTree
 {
     public const int Fanout = 16;
 

@@ -5,8 +5,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.AntiEntropy;
 
 /// <summary>A node's answers about its trees: empty beyond their end, while they are being built, or to a question longer than any exchange asks.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TreeAnswers
+internal static class TreeAnswers
 {
     /// <param name="epoch">The epoch of the asker's ring: in another ring it may own other partitions. By the next round the two will agree.</param>
     public static (ImmutableArray<int> Differing, ImmutableArray<int> NotCompared) Compare(long epoch, IEnumerable<RootHash> roots, Placement owners, Forest forest)

@@ -4,8 +4,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.AntiEntropy;
 
 /// <summary>Which way an exchange copies the sets that differ.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ExchangeDirection
+internal enum ExchangeDirection
 {
     Both,
 
@@ -17,8 +16,7 @@ public enum ExchangeDirection
 }
 
 /// <summary>Counts of what one walk compared and what differed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public record struct WalkFigures(int Partitions, int HashesCompared, int KeysCompared, int KeysDiffering);
+internal record struct WalkFigures(int Partitions, int HashesCompared, int KeysCompared, int KeysDiffering);
 
 /// <summary>
 /// The walk of one exchange: from roots that differ down to leaves that differ, level by level, then to the keys in them.
@@ -28,8 +26,7 @@ public record struct WalkFigures(int Partitions, int HashesCompared, int KeysCom
 /// While clients write, the trees of two owners always differ, since some writes are on their way. To walk all of them each time would cost a tenth of the nodes' work. So
 /// the walk ends after some partitions in a row in which no key differed, and the next one begins further on (<see cref="ExchangeTurns"/>).
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TreeWalk(Forest forest)
+internal sealed class TreeWalk(Forest forest)
 {
     public const int NodesPerQuestion = 256;
     public const int LeavesPerQuestion = 64;

@@ -2,8 +2,7 @@ namespace Dynamo.Core.Background;
 
 /// <summary>How many of the processors that a node may use had nothing to do lately.</summary>
 /// <param name="Idle">On average; from 0 to <paramref name="All"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct IdleProcessors(double Idle, int All)
+internal readonly record struct IdleProcessors(double Idle, int All)
 {
     /// <summary>Enough for background work.</summary>
     public static readonly IdleProcessors Spare = new(Idle: 2, All: 2);

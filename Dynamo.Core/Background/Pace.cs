@@ -1,14 +1,10 @@
 namespace Dynamo.Core.Background;
 
-/// <summary>The settings work-share and busy-pause, which are still accepted and have no effect.</summary>
-public sealed record WorkLimits(double Share, TimeSpan BusyPause);
-
 /// <summary>The allowed speed of background work, and what it follows from.</summary>
 /// <param name="Share">1: as fast as the settings say; 0.5: half as fast.</param>
 /// <param name="P99Ms">99th percentile of foreground latency over the window, in milliseconds; 0 when there were no requests.</param>
 /// <param name="Crowding">From 0, when a processor is spare for background work, to 1, when requests would wait for it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Pace(double Share, double P99Ms, double Crowding = 0)
+internal sealed record Pace(double Share, double P99Ms, double Crowding = 0)
 {
     public static readonly Pace Full = new(1, 0);
 

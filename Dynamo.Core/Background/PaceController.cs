@@ -7,8 +7,7 @@ namespace Dynamo.Core.Background;
 /// foreground latency over a window is above the target, and raises it step by step when it is not.
 /// </summary>
 /// <param name="target">Foreground latency (p99) from which background work yields.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PaceController(TimeSpan target)
+internal sealed class PaceController(TimeSpan target)
 {
     /// <summary>Background work never stops: its repairs keep data safe.</summary>
     public const double MinShare = 1.0 / 8;

@@ -5,8 +5,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.Backup;
 
 /// <summary>A key with its set, or with a slice of a set that is too large for one message (<see cref="SetSlices"/>): slices of one key follow each other.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BackupItem(StorageKey Key, VersionSet Set)
+internal readonly record struct BackupItem(StorageKey Key, VersionSet Set)
 {
     /// <summary>Bound of one item by <see cref="VersionSet.Bytes"/>; a larger sibling is an item of its own. Part of the format: equal sets make equal bytes.</summary>
     public const int SliceBytes = 4 << 20;

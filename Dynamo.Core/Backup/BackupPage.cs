@@ -9,14 +9,12 @@ namespace Dynamo.Core.Backup;
 /// <param name="After">The last key that is done; null: none.</param>
 /// <param name="Cut">The key of a record of which a part is done; null: none is.</param>
 /// <param name="CutAt">The last dot that is done of it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BackupPlace(StorageKey? After, StorageKey? Cut = null, Dot? CutAt = null);
+internal readonly record struct BackupPlace(StorageKey? After, StorageKey? Cut = null, Dot? CutAt = null);
 
 /// <summary>The next items of a partition, in the order of the store.</summary>
 /// <param name="Content">The items one after another, as they are in the backup.</param>
 /// <param name="Next">Null: these are the last.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BackupPage(ReadOnlyMemory<byte> Content, int Records, BackupPlace? Next)
+internal sealed record BackupPage(ReadOnlyMemory<byte> Content, int Records, BackupPlace? Next)
 {
     private const int RecordsPerRead = 500;
 

@@ -10,8 +10,7 @@ namespace Dynamo.Core.Backup;
 /// </summary>
 /// <param name="state">From before the snapshots.</param>
 /// <param name="read">The nodes that were read. All other <see cref="Holders"/> are missing.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Coverage(ClusterState state, BucketOptions defaults, IReadOnlyDictionary<NodeId, ReplicaCoverage> read)
+internal sealed class Coverage(ClusterState state, BucketOptions defaults, IReadOnlyDictionary<NodeId, ReplicaCoverage> read)
 {
     private readonly NodeId[] _missing = [.. Holders(state).Where(node => !read.ContainsKey(node))];
     private readonly int _maxN = state.MaxReplicas(defaults);

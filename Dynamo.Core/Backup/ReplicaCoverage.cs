@@ -8,8 +8,7 @@ namespace Dynamo.Core.Backup;
 /// <param name="Owned">Partitions that the node serves or has received in full.</param>
 /// <param name="Incomplete">Partitions in which the snapshot has a gap or an unreadable record.</param>
 /// <param name="MinCopies">The fewest nodes that an acknowledged write is known to be on.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaCoverage(PartitionSet Owned, PartitionSet Incomplete, int MinCopies, bool HasDamagedHints)
+internal sealed record ReplicaCoverage(PartitionSet Owned, PartitionSet Incomplete, int MinCopies, bool HasDamagedHints)
 {
     /// <summary>Partitions that the node serves again although no complete replica was left to refill them.</summary>
     public PartitionSet Lost { get; init; }

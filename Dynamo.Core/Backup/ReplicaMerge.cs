@@ -8,8 +8,7 @@ namespace Dynamo.Core.Backup;
 /// Merges the copies of a partition that several replicas hold, as a get merges their sets: each key comes once, with what any of them knows of it. So a delete that
 /// one replica has missed is never overtaken by the value that it deleted.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ReplicaMerge
+internal static class ReplicaMerge
 {
     /// <param name="copies">Each in the order of the store.</param>
     /// <param name="modeOf">The treatment of concurrent writes of a key.</param>

@@ -18,14 +18,14 @@ public sealed record BucketOptions(QuorumRules Quorum, ConflictMode Conflicts, i
 
     /// <summary>The reason why a value cannot live so long; null: it can.</summary>
     /// <param name="ttlMs">0: for ever.</param>
-    public static string? WhyNotTtl(long ttlMs) => ValidateTtl(ttlMs)?.Reason;
+    internal static string? WhyNotTtl(long ttlMs) => ValidateTtl(ttlMs)?.Reason;
 
     /// <inheritdoc cref="WhyNotTtl"/>
-    public static Violation? ValidateTtl(long ttlMs) => ttlMs is 0 or (>= MinTtlMs and <= MaxTtlMs) ? null : new(
+    internal static Violation? ValidateTtl(long ttlMs) => ttlMs is 0 or (>= MinTtlMs and <= MaxTtlMs) ? null : new(
         $"ttl must be between 1 s and 100 years, or 0 for no expiry (got {ttlMs} ms)", "ttl", "from 1 s to 100 years, or 0 for no expiry");
 
     /// <summary>The reason why a bucket of this name cannot have these options; null: it can.</summary>
-    public string? WhyNot(string bucket)
+    internal string? WhyNot(string bucket)
     {
         if (StorageKey.WhyNotBucket(bucket) is { } reason) return reason;
         if (WhyNotTtl(TtlMs) is { } ttl) return $"bucket {bucket}: {ttl}";

@@ -1,8 +1,7 @@
 namespace Dynamo.Core.Buckets;
 
 /// <summary>The words by which users name the conflict modes: in settings, commands and output.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ConflictWords
+internal static class ConflictWords
 {
     public static (string Word, ConflictMode Mode)[] All { get; } = [("siblings", ConflictMode.Siblings), ("last-write-wins", ConflictMode.LastWriteWins)];
 

@@ -26,18 +26,18 @@ public record QuorumOverrides(int? N = null, int? R = null, int? W = null, int? 
 
     /// <summary>The rules of one request. Numbers that it leaves to the bucket shrink with a smaller N of its own.</summary>
     /// <exception cref="BadQuorumException">The numbers do not fit together.</exception>
-    public QuorumRules Over(QuorumRules bucket) => IsNone ? bucket : ReplaceIn(bucket.Within(N ?? bucket.N)).Checked();
+    internal QuorumRules Over(QuorumRules bucket) => IsNone ? bucket : ReplaceIn(bucket.Within(N ?? bucket.N)).Checked();
 
     /// <summary>The rules with these numbers replaced, unchecked.</summary>
-    public QuorumRules ReplaceIn(QuorumRules rules) => IsMajority && QuorumRules.Majority(rules.N) is var majority
+    internal QuorumRules ReplaceIn(QuorumRules rules) => IsMajority && QuorumRules.Majority(rules.N) is var majority
         ? new(rules.N, majority, majority, majority, majority, rules.DW)
         : new(N ?? rules.N, R ?? rules.R, W ?? rules.W, PR ?? rules.PR, PW ?? rules.PW, DW ?? rules.DW);
 
     /// <summary>Why no bucket can allow the numbers, or null. A bucket's own N may allow less.</summary>
-    public string? WhyNot() => Validate()?.Reason;
+    internal string? WhyNot() => Validate()?.Reason;
 
     /// <inheritdoc cref="WhyNot"/>
-    public Violation? Validate() => IsNone ? null
+    internal Violation? Validate() => IsNone ? null
         : QuorumRules.Validate("n", N, 1) ?? QuorumRules.Validate("r", R, 1) ?? QuorumRules.Validate("w", W, 1)
         ?? QuorumRules.Validate("pr", PR, 0) ?? QuorumRules.Validate("pw", PW, 0) ?? QuorumRules.Validate("dw", DW, 0);
 }

@@ -3,8 +3,7 @@ using Dynamo.Core.Errors;
 namespace Dynamo.Core.Buckets;
 
 /// <summary>A request or bucket asks for an impossible quorum.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BadQuorumException(string message) : Exception(message)
+internal sealed class BadQuorumException(string message) : Exception(message)
 {
     internal Violation Violation { get; init; } = new(message);
 
@@ -23,7 +22,7 @@ public sealed record QuorumRules(int N, int R, int W, int PR = 0, int PW = 0, in
     public static readonly QuorumRules Default = new(3, 2, 2);
 
     /// <exception cref="BadQuorumException">A number is out of range; the message names both.</exception>
-    public QuorumRules Checked()
+    internal QuorumRules Checked()
     {
         Check(nameof(N), N, 1, MaxN);
         Check(nameof(R), R, 1, N);
@@ -37,10 +36,10 @@ public sealed record QuorumRules(int N, int R, int W, int PR = 0, int PW = 0, in
     internal static int Majority(int of) => (of / 2) + 1;
 
     /// <summary>The same with every number at most n.</summary>
-    public QuorumRules Within(int n) => new(n, Math.Min(R, n), Math.Min(W, n), Math.Min(PR, n), Math.Min(PW, n), Math.Min(DW, n));
+    internal QuorumRules Within(int n) => new(n, Math.Min(R, n), Math.Min(W, n), Math.Min(PR, n), Math.Min(PW, n), Math.Min(DW, n));
 
     /// <summary>The reason why a number is invalid; null: it is valid.</summary>
-    public static string? WhyNot(string name, int value, int min, int max = MaxN) => Validate(name, value, min, max)?.Reason;
+    internal static string? WhyNot(string name, int value, int min, int max = MaxN) => Validate(name, value, min, max)?.Reason;
 
     internal static Violation? Validate(string name, int? value, int min, int max = MaxN) => value < min || value > max
         ? new($"{name.ToLowerInvariant()} must be between {min} and {max} (got {value})", name.ToLowerInvariant(), $"from {min} to {max}")

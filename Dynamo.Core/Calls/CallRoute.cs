@@ -9,8 +9,7 @@ namespace Dynamo.Core.Calls;
 /// other was replaced.
 /// </summary>
 /// <param name="attemptTimeout">Time limit for one node's answer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeSpan deadline, TimeSpan attemptTimeout)
+internal sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeSpan deadline, TimeSpan attemptTimeout)
 {
     // A node gets a little less than the time left, so that its own answer, with how many replicas answered, is here before the client gives up.
     private const int TenthsForNode = 9;

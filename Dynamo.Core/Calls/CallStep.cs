@@ -3,8 +3,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Calls;
 
 /// <summary>A client's next step for one request.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record CallStep
+internal abstract record CallStep
 {
     private CallStep()
     {
@@ -26,8 +25,7 @@ public abstract record CallStep
     public sealed record GiveUp(CallFailure Why, string? Refusal = null) : CallStep;
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CallFailure
+internal enum CallFailure
 {
     /// <summary>No node has described the cluster yet.</summary>
     NobodyKnown,
@@ -46,8 +44,7 @@ public enum CallFailure
 }
 
 /// <summary>The reason why a node refused a request without doing any of it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RefusalKind
+internal enum RefusalKind
 {
     Overloaded,
 

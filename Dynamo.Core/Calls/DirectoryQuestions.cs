@@ -7,8 +7,7 @@ namespace Dynamo.Core.Calls;
 /// Decides which nodes a client asks for the cluster's directory, and when. It asks one that answers, which may be cut off from the others and know nothing of
 /// that: so now and then, and whenever requests fail for want of answers, any other member and contact is asked too.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DirectoryQuestions(Random random, ImmutableArray<NodeAddress> contacts)
+internal sealed class DirectoryQuestions(Random random, ImmutableArray<NodeAddress> contacts)
 {
     /// <summary>Nodes that are asked after a failure: in a large cluster most of any four see the others.</summary>
     public const int AfterFailure = 4;

@@ -5,8 +5,7 @@ namespace Dynamo.Core.Calls;
 /// a cluster that is slow as a whole must not get more work: the delay is such that half of the budget is enough in calm times, and the rest is saved for the
 /// moment in which a node stalls.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Hedging
+internal sealed class Hedging
 {
     // One get changes the delay by half of itself at most.
     private const double Step = 0.5;

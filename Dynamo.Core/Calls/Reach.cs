@@ -8,8 +8,7 @@ namespace Dynamo.Core.Calls;
 /// </summary>
 /// <param name="timeout">Time limit for a probe's answer.</param>
 /// <param name="backOff">From a node's first failure to the next probe. It doubles with each further failure, up to <see cref="MaxBackOff"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Reach(TimeSpan timeout, TimeSpan backOff)
+internal sealed class Reach(TimeSpan timeout, TimeSpan backOff)
 {
     /// <summary>The longest time between two probes of a node.</summary>
     public static readonly TimeSpan MaxBackOff = TimeSpan.FromSeconds(30);

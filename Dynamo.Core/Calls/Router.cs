@@ -10,8 +10,7 @@ namespace Dynamo.Core.Calls;
 /// </summary>
 /// <param name="probeTimeout">Time limit for the answer to a probe.</param>
 /// <param name="backOff">From a node's first failure to its next probe; see <see cref="Calls.Reach"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
+internal sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
 {
     // A node's rank for a request: lower is better.
     private const int Best = 0, Doubted = 1, NotHeard = 2, Failing = 3, Stopping = int.MaxValue - 1;

@@ -4,8 +4,7 @@ namespace Dynamo.Core.Calls;
 /// What a client does when the nodes refuse its requests for want of capacity: it refuses most of them itself, so that the nodes' time goes to requests that
 /// they answer. Google's SRE book, "Handling Overload", client-side throttling.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Throttle
+internal sealed class Throttle
 {
     // For each request that the nodes take, so many are sent: enough to see at once when they take more.
     private const double SentPerTaken = 2;

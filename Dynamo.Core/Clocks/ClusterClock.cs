@@ -6,8 +6,7 @@ namespace Dynamo.Core.Clocks;
 /// Estimates <see cref="ClusterTime"/> as the median of the members' wall clocks. Each clock is kept as its offset from
 /// this node's monotonic clock, so a jump of the own wall clock changes one vote only.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterClock(NodeId self, TimeSpan maxSkew)
+internal sealed class ClusterClock(NodeId self, TimeSpan maxSkew)
 {
     private readonly long _maxSkewMs = (long)maxSkew.TotalMilliseconds;
     private readonly Dictionary<NodeId, long> _offsets = [];

@@ -6,8 +6,7 @@ namespace Dynamo.Core.Clocks;
 /// keeps values alive.
 /// </summary>
 /// <param name="IsConfirmed">The clocks of a majority of the members agree with this time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterTime(long MinOffsetMs, long MaxOffsetMs, bool IsConfirmed)
+internal sealed record ClusterTime(long MinOffsetMs, long MaxOffsetMs, bool IsConfirmed)
 {
     /// <summary>The time that decides whether a value has expired.</summary>
     public long NowMs(TimeSpan monotonic) => (long)monotonic.TotalMilliseconds + MinOffsetMs;

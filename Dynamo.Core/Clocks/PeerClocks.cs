@@ -4,8 +4,7 @@ namespace Dynamo.Core.Clocks;
 
 /// <summary>A node's wall clock began to differ from the others' by more than the limit, or agrees with them again.</summary>
 /// <param name="LeadMs">How far it is ahead of the median of all known clocks; negative: behind.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClockNews(NodeId Node, long LeadMs, bool IsOff);
+internal readonly record struct ClockNews(NodeId Node, long LeadMs, bool IsOff);
 
 /// <summary>
 /// The wall clocks of the cluster as one node measures them, in the answers to its gossip. The median of all, its own included, counts as the time: a minority
@@ -14,8 +13,7 @@ public readonly record struct ClockNews(NodeId Node, long LeadMs, bool IsOff);
 /// <param name="maxSkew">
 /// A clock that is farther than this from the median is off, until it is back within half of it: one at the limit is not reported again and again.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerClocks(NodeId self, TimeSpan maxSkew)
+internal sealed class PeerClocks(NodeId self, TimeSpan maxSkew)
 {
     /// <summary>The last millisecond of the year 9999, counted from 1970. A clock that a peer tells may be any number, and counts as this at most.</summary>
     public const long LastMs = 253_402_300_799_999;

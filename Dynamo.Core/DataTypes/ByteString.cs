@@ -3,8 +3,7 @@ using System.Text;
 namespace Dynamo.Core.DataTypes;
 
 /// <summary>Bytes compared by content, in the order of their unsigned values.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct ByteString(ReadOnlyMemory<byte> bytes) : IEquatable<ByteString>, IComparable<ByteString>
+internal readonly struct ByteString(ReadOnlyMemory<byte> bytes) : IEquatable<ByteString>, IComparable<ByteString>
 {
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 

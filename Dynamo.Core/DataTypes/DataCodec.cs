@@ -4,8 +4,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.DataTypes;
 
 /// <summary>The binary forms of operations and of what readers see, on the wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DataCodec
+internal static class DataCodec
 {
     public static void Write(ByteWriter to, DataOperation operation)
     {

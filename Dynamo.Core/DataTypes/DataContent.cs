@@ -8,8 +8,7 @@ namespace Dynamo.Core.DataTypes;
 /// <param name="WriteId">The client's id of the write, the same if it is sent again; 0: none.</param>
 /// <param name="NowMs">The coordinator's clock: milliseconds since 1970.</param>
 /// <param name="IsAgain">Another store was sent the write before, and may have taken it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DataWrite(Dot Dot, ulong WriteId, long NowMs, bool IsAgain = false);
+internal readonly record struct DataWrite(Dot Dot, ulong WriteId, long NowMs, bool IsAgain = false);
 
 /// <summary>What a value of one kind holds, apart from the writes it has seen. Immutable.</summary>
 internal abstract class DataContent

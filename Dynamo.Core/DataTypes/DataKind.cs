@@ -1,8 +1,7 @@
 namespace Dynamo.Core.DataTypes;
 
 /// <summary>The data types whose concurrent updates merge by themselves. The numbers are part of the stored form.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DataKind : byte
+internal enum DataKind : byte
 {
     /// <summary>A sum of increments and decrements, a signed 64-bit number.</summary>
     Counter = 1,

@@ -4,12 +4,10 @@ using System.Text;
 namespace Dynamo.Core.DataTypes;
 
 /// <summary>An operation that cannot be carried out on the key's present value; the message says why.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BadOperationException(string message) : Exception(message);
+internal sealed class BadOperationException(string message) : Exception(message);
 
 /// <summary>A change of a value of one of the data types. The coordinator applies it to what its store holds, so that a client need not read first.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record DataOperation
+internal abstract record DataOperation
 {
     private DataOperation()
     {
@@ -63,11 +61,9 @@ public abstract record DataOperation
 }
 
 /// <summary>A field of a map. Its kind belongs to its name, so that concurrent writers of different kinds do not meet.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Field(string Name, DataKind Kind) : IComparable<Field>
+internal readonly record struct Field(string Name, DataKind Kind) : IComparable<Field>
 {
     public int CompareTo(Field other) => string.CompareOrdinal(Name, other.Name) is var byName and not 0 ? byName : Kind.CompareTo(other.Kind);
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FieldUpdate(Field Field, DataOperation Operation);
+internal readonly record struct FieldUpdate(Field Field, DataOperation Operation);

@@ -7,8 +7,7 @@ namespace Dynamo.Core.DataTypes;
 /// A value of one of the data types, as a key's sibling holds it: its parts, each named by the dot of the write that made it, and the dots that it has seen.
 /// <see cref="Merge(DataValue)"/> is commutative, associative and idempotent, so that replicas and siblings become equal in whatever order they meet.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DataValue
+internal sealed class DataValue
 {
     private const byte Form = 1;
     private readonly CausalContext _seen;

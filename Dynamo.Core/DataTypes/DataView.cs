@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace Dynamo.Core.DataTypes;
 
 /// <summary>What a reader sees of a value of one of the data types.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record DataView
+internal abstract record DataView
 {
     private DataView()
     {

@@ -8,8 +8,7 @@ namespace Dynamo.Core.DataTypes;
 /// <param name="Values">In the order of their kinds; usually one or none. Concurrent first updates of different kinds make several.</param>
 /// <param name="Plain">The number of plain values.</param>
 /// <param name="Damaged">The number of values that cannot be decoded.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TypedSiblings(ImmutableArray<DataValue> Values, int Plain, int Damaged)
+internal readonly record struct TypedSiblings(ImmutableArray<DataValue> Values, int Plain, int Damaged)
 {
     public static TypedSiblings Of(VersionSet set, long nowMs)
     {

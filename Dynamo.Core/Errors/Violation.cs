@@ -4,4 +4,4 @@ namespace Dynamo.Core.Errors;
 /// <param name="Reason">For people. Programs use the other fields.</param>
 /// <param name="Field">The part of the request that is wrong.</param>
 /// <param name="Limit">What the field allows.</param>
-public sealed record Violation(string Reason, string? Field = null, string? Limit = null, string Code = FailureCodes.BadRequest);
+internal sealed record Violation(string Reason, string? Field = null, string? Limit = null, string Code = FailureCodes.BadRequest);

@@ -5,8 +5,7 @@ namespace Dynamo.Core.FailureDetection;
 /// with its mailbox), the delay is its own and does not count as anyone's silence.
 /// </summary>
 /// <param name="slackMs">Delays up to this count as ordinary time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AwakeClock(long startMs, long slackMs)
+internal sealed class AwakeClock(long startMs, long slackMs)
 {
     private long _dueMs = startMs;
     private long _lostMs;

@@ -5,15 +5,13 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.FailureDetection;
 
 /// <summary>The results of requests to a peer since the last tick: whether one was answered, and whether one failed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RequestNote(NodeId Peer, bool IsAnswered, bool IsFailed);
+internal readonly record struct RequestNote(NodeId Peer, bool IsAnswered, bool IsFailed);
 
 /// <summary>
 /// One node's failure detection (docs/decisions/failure-detection.md): probes a silent peer with the help of others, and spreads a suspicion if they
 /// find it silent too. Each event appends its effects to a list that the caller owns and empties; none of them changes the ring.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FailureDetector
+internal sealed class FailureDetector
 {
     // A peer counts as cut off from this node after this many probes in a row that neither reached it nor found it down.
     private const int DoubtsToCut = 2;

@@ -5,8 +5,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.FailureDetection;
 
 /// <summary>A next action of failure detection, or a line for the operator's log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record FailureEffect
+internal abstract record FailureEffect
 {
     private FailureEffect()
     {

@@ -4,8 +4,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.FailureDetection;
 
 /// <summary>Tracks when each peer was last heard from, and whose heartbeats are overdue. Times are the detector's, in milliseconds awake.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IArrivals
+internal interface IArrivals
 {
     /// <summary>Watches these peers from now on; one that is never heard from becomes overdue too.</summary>
     void Watch(ImmutableArray<NodeId> peers, long nowMs);

@@ -4,8 +4,7 @@ namespace Dynamo.Core.FailureDetection;
 /// A node's health score (Lifeguard's local health): a slow node finds every peer late. Each sign of its own slowness stretches the node's
 /// timeouts, each answer in time shortens them again.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LocalHealth(int Score)
+internal readonly record struct LocalHealth(int Score)
 {
     /// <summary>The highest score: timeouts are then nine times the usual.</summary>
     public const int Worst = 8;

@@ -9,8 +9,7 @@ namespace Dynamo.Core.FailureDetection;
 /// </summary>
 /// <param name="Suspected">Nodes found silent by this node and its helpers, or suspected in gossip: down for everyone.</param>
 /// <param name="Cut">Nodes out of this node's reach only: others still hear from them, or nobody could say. Never passed on.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Opinions(ImmutableSortedDictionary<NodeId, Suspicion> Suspected, ImmutableSortedSet<NodeId> Cut)
+internal sealed record Opinions(ImmutableSortedDictionary<NodeId, Suspicion> Suspected, ImmutableSortedSet<NodeId> Cut)
 {
     // Two names and a count.
     private const int BytesEach = (2 * (NodeId.MaxLength + 1)) + 10;

@@ -3,8 +3,7 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.FailureDetection;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ProbeVerdict
+internal enum ProbeVerdict
 {
     /// <summary>An answer may still come.</summary>
     Pending,
@@ -28,8 +27,7 @@ public enum ProbeVerdict
 /// </summary>
 /// <param name="PingDeadlineMs">The deadline for the peer's answer to this node.</param>
 /// <param name="DeadlineMs">The deadline for the helpers, which wait as long for the peer themselves.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Probe(NodeId Target, long Number, long BeganMs, long PingDeadlineMs, long DeadlineMs, ImmutableSortedSet<NodeId> Helpers)
+internal sealed record Probe(NodeId Target, long Number, long BeganMs, long PingDeadlineMs, long DeadlineMs, ImmutableSortedSet<NodeId> Helpers)
 {
     public bool IsAnswered { get; private init; }
 

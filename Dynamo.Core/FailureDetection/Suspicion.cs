@@ -5,12 +5,10 @@ namespace Dynamo.Core.FailureDetection;
 /// <summary>A report, spread from node to node, that the suspect was found silent (SWIM). The suspect refutes it with a higher incarnation.</summary>
 /// <param name="Incarnation">The suspected incarnation; no later one is suspected.</param>
 /// <param name="By">The node that found it silent.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Suspicion(NodeId Suspect, long Incarnation, NodeId By);
+internal sealed record Suspicion(NodeId Suspect, long Incarnation, NodeId By);
 
 /// <summary>A node's judgement of a suspicion that it receives.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Judgement
+internal enum Judgement
 {
     /// <summary>The suspicion is about a past incarnation, or about a node that is no member.</summary>
     Stale,

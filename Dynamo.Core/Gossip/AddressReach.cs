@@ -1,8 +1,7 @@
 namespace Dynamo.Core.Membership;
 
 /// <summary>From where an address leads to its node, as far as its text says.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AddressReach
+internal enum AddressReach
 {
     /// <summary>A host name, which may lead anywhere.</summary>
     Unknown,

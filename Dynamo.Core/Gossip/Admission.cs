@@ -4,8 +4,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Membership;
 
 /// <summary>The reason why a node does not gossip with another.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Refusal : byte
+internal enum Refusal : byte
 {
     OtherCluster = 0,
 
@@ -30,8 +29,7 @@ public enum Refusal : byte
 
 /// <summary>Decides which peers a node gossips with.</summary>
 /// <param name="settings">This node's, to be compared with each peer's.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Admission(string cluster, ClusterSeal seal, ImmutableArray<AgreedSetting> settings)
+internal sealed class Admission(string cluster, ClusterSeal seal, ImmutableArray<AgreedSetting> settings)
 {
     // A stranger that keeps changing its name must not fill the memory.
     private const int MaxDiffering = 1000;

@@ -5,17 +5,14 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Membership;
 
 /// <summary>One of the settings that nodes compare, with its value as text.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AgreedSetting(string Key, string Value);
+internal readonly record struct AgreedSetting(string Key, string Value);
 
 /// <summary>A setting that two nodes have differently.</summary>
 /// <param name="IsRefused">Nodes that differ in it do not gossip. Otherwise an operator may be changing it, node by node.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SettingDifference(string Key, string Here, string There, bool IsRefused);
+internal sealed record SettingDifference(string Key, string Here, string There, bool IsRefused);
 
 /// <summary>Compares the settings of two nodes (docs/decisions/admission.md).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Agreement
+internal static class Agreement
 {
     // With different ones, nodes drop or reap copies that the others still count on, or merge away writes that the others keep.
     private static readonly FrozenSet<string> Required = new[] { "dynamo.ring.partitions", "dynamo.bucket.n", "dynamo.bucket.conflicts" }.ToFrozenSet();

@@ -10,8 +10,7 @@ namespace Dynamo.Core.Membership;
 /// The seal of a node's gossip: the first 8 bytes of an HMAC-SHA256 over its cluster, name and incarnation under `dynamo.cluster.secret`. Nodes with the same
 /// secret compute the same seal, and none tells the secret. It finds mistakes; it is no defence against who can read the traffic and repeat it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterSeal(ImmutableArray<byte> secret)
+internal sealed class ClusterSeal(ImmutableArray<byte> secret)
 {
     // A stranger that keeps changing its name must not fill the memory.
     private const int MaxKnown = 10_000;

@@ -5,14 +5,12 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.Membership;
 
 /// <summary>One entry of a digest: a node's knowledge of a member, hashed to 8 bytes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MemberMark(NodeId Id, ulong Mark);
+internal readonly record struct MemberMark(NodeId Id, ulong Mark);
 
 /// <summary>A digest of a state: a mark for each part besides the members, and one for each member whose name is in a window.</summary>
 /// <param name="After">The window begins after this name; null: with the first.</param>
 /// <param name="UpTo">The window ends with this name; null: with the last. Marks of all members rarely fill a message, so it is mostly open.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StateMarks(ImmutableArray<ulong> Parts, ImmutableArray<MemberMark> Members, NodeId? After, NodeId? UpTo)
+internal sealed record StateMarks(ImmutableArray<ulong> Parts, ImmutableArray<MemberMark> Members, NodeId? After, NodeId? UpTo)
 {
     public bool Covers(NodeId node) => (After is null || node.CompareTo(After.Value) > 0) && (UpTo is null || node.CompareTo(UpTo.Value) <= 0);
 }
@@ -22,8 +20,7 @@ public sealed record StateMarks(ImmutableArray<ulong> Parts, ImmutableArray<Memb
 /// few bytes per member), and then each side sends what the other's marks lack. Marks and differences are limited in bytes: later rounds send
 /// the rest.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GossipDigest
+internal static class GossipDigest
 {
     // The level decides whether buckets have moves.
     // Bucket options precede the ring, since a node serves as soon as it has a ring. Members follow: who knows one knows the ring.

@@ -4,8 +4,7 @@ namespace Dynamo.Core.Membership;
 
 /// <summary>One node's side of gossip exchanges: hashes first, then marks, then only the differences. Marks and differences are bounded in bytes.</summary>
 /// <param name="isNew">This node's store knows of no earlier life of the node.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GossipExchange(int markBytes, int differenceBytes, bool isNew)
+internal sealed class GossipExchange(int markBytes, int differenceBytes, bool isNew)
 {
     // Until this node has told the others about itself, they may know an earlier life of it that its store does not.
     private bool _isNew = isNew;

@@ -4,8 +4,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Membership;
 
 /// <summary>Chooses the peers of each gossip round (section 4.8 of the paper), and notes which did not answer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GossipRounds(TimeSpan interval, ImmutableArray<NodeAddress> seeds, Random random)
+internal sealed class GossipRounds(TimeSpan interval, ImmutableArray<NodeAddress> seeds, Random random)
 {
     private const long SilenceMs = 10_000;
     private readonly Dictionary<NodeAddress, long> _seedsAskedAtMs = [];

@@ -3,8 +3,7 @@ using System.Net;
 namespace Dynamo.Core.Membership;
 
 /// <summary>Whether nodes can reach each other by the addresses that they are known by.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HostReach
+internal static class HostReach
 {
     public static AddressReach Of(string host)
     {

@@ -3,11 +3,9 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Membership;
 
 /// <summary>The successive member names of a machine whose own name is fixed: n, n.2, n.3, …</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class NameGenerations
+internal static class NameGenerations
 {
     /// <summary>The first generation of the name that has neither left nor been removed.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public static NodeId UsableName(this ClusterState state, NodeId name)
     {
         var usable = name;
@@ -15,7 +13,6 @@ public static class NameGenerations
         return usable;
     }
 
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public static bool IsGenerationOf(this NodeId member, NodeId name) =>
         member == name || member.Name.StartsWith($"{name}.", StringComparison.Ordinal);
 }

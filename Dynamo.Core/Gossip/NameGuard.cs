@@ -3,8 +3,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Membership;
 
 /// <summary>What becomes of a node's message.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum NameVerdict
+internal enum NameVerdict
 {
     Accept,
 
@@ -16,8 +15,7 @@ public enum NameVerdict
 }
 
 /// <summary>A next action of the <see cref="NameGuard"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record NameEffect
+internal abstract record NameEffect
 {
     private NameEffect()
     {
@@ -40,8 +38,7 @@ public abstract record NameEffect
 /// </summary>
 /// <param name="timeoutMs">How long the holder of a name has to answer.</param>
 /// <param name="counterStart">Pings are numbered from here; must differ after a restart.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NameGuard(long timeoutMs, long counterStart = 0)
+internal sealed class NameGuard(long timeoutMs, long counterStart = 0)
 {
     private const int MaxChecks = 1000;
 

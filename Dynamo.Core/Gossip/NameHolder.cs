@@ -1,8 +1,7 @@
 namespace Dynamo.Core.Membership;
 
 /// <summary>How well founded a node's claim to its name is.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum NameClaim : byte
+internal enum NameClaim : byte
 {
     /// <summary>It has just begun.</summary>
     Begun = 0,
@@ -15,8 +14,7 @@ public enum NameClaim : byte
 }
 
 /// <summary>The live node that has a name which another one wants too.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NameHolder(NodeAddress Address, long Incarnation, NameClaim Claim)
+internal sealed record NameHolder(NodeAddress Address, long Incarnation, NameClaim Claim)
 {
     /// <summary>
     /// Of two live nodes with one name, this one stays: it has the better claim or, if the claims are equal, its entry wins among the members

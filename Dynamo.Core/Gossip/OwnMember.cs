@@ -1,8 +1,7 @@
 namespace Dynamo.Core.Membership;
 
 /// <summary>A node's own entry in the cluster's state.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class OwnMember
+internal static class OwnMember
 {
     /// <summary>The state as this node adopts it, and the node's own entry from then on.</summary>
     /// <param name="state">Merged from this node's state and one that it received.</param>

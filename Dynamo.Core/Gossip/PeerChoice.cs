@@ -4,8 +4,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Membership;
 
 /// <summary>Chooses a node's gossip peers among the members that are not gone.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PeerChoice
+internal static class PeerChoice
 {
     // One round in this many asks a seed too, so that two halves that formed apart find each other.
     private const int SeedEvery = 10;

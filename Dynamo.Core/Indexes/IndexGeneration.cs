@@ -37,6 +37,13 @@ internal sealed record IndexGeneration(string Bucket, string Name, Register Regi
     public static IEnumerable<IndexGeneration> DeclaredIn(ClusterState state) =>
         AllIn(state).Where(index => index.Declaration is not null);
 
+    public static IEnumerable<IndexGeneration> DeclaredIn(ClusterState state, string bucket) =>
+        from register in state.BucketTable[bucket].Registers.ByName
+        where register.Key.StartsWith(RegisterPrefix, StringComparison.Ordinal)
+        let index = new IndexGeneration(bucket, register.Key[RegisterPrefix.Length..], register.Value)
+        where index.Declaration is not null
+        select index;
+
     public static Violation? ValidateNames(string bucket, string name) =>
         StorageKey.WhyNotBucket(bucket) is { } reason ? new(reason, "bucket")
         : name is { Length: <= MaxNameLength } and [not '.', ..]

@@ -5,31 +5,26 @@ namespace Dynamo.Core.Listing;
 
 /// <summary>A key as one replica holds it.</summary>
 /// <param name="IsLive">It has a value that is neither deleted nor expired.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ListedKey(StorageKey Key, ulong Digest, bool IsLive);
+internal readonly record struct ListedKey(StorageKey Key, ulong Digest, bool IsLive);
 
 /// <summary>One replica's next keys of a partition that match a listing.</summary>
 /// <param name="Keys">In the order of the store, those without a live value included.</param>
 /// <param name="ScannedTo">The last key that the replica looked at, whether it matches or not; null: none.</param>
 /// <param name="IsEnd">It has no keys after these.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaPage(ImmutableArray<ListedKey> Keys, StorageKey? ScannedTo, bool IsEnd);
+internal sealed record ReplicaPage(ImmutableArray<ListedKey> Keys, StorageKey? ScannedTo, bool IsEnd);
 
 /// <param name="IsSure">All replicas hold the same set, which is live. Otherwise the sets must be read and merged to know.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MergedKey(StorageKey Key, bool IsSure);
+internal readonly record struct MergedKey(StorageKey Key, bool IsSure);
 
 /// <summary>What the pages of several replicas say together.</summary>
 /// <param name="ScannedTo">All replicas have looked at their keys up to this one; null: nothing was looked at, or the partition is at its end.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MergedPage(ImmutableArray<MergedKey> Keys, StorageKey? ScannedTo, bool IsEnd);
+internal sealed record MergedPage(ImmutableArray<MergedKey> Keys, StorageKey? ScannedTo, bool IsEnd);
 
 /// <summary>
 /// Merges the pages of R replicas of a partition, as a get merges their sets. A page says nothing about keys beyond its own end, so the merged one ends where the
 /// first of them does.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PageMerge
+internal static class PageMerge
 {
     /// <summary>The most keys of one page, whatever the client asks for.</summary>
     public const int MaxKeys = 1000;

@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace Dynamo.Core.Measurement;
 
 /// <summary>Latencies are counted in fixed classes, each longer than the one before by the square root of two: figures of several nodes and times add up.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LatencyClasses
+internal static class LatencyClasses
 {
     /// <summary>The longest latency in each class, in milliseconds, from a sixteenth to a minute and a half. The last class also has whatever takes longer.</summary>
     public static readonly ImmutableArray<double> BoundsMs = [.. Enumerable.Range(0, 42).Select(c => Math.Pow(2, c / 2.0) / 16)];

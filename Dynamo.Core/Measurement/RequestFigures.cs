@@ -7,8 +7,7 @@ namespace Dynamo.Core.Measurement;
 /// <param name="Puts">Puts, deletes and updates, failed ones included.</param>
 /// <param name="Failed">Those of them that failed for want of answers, time or a working store; a mistake of the client's is no failure.</param>
 /// <param name="Latencies">How many were answered how fast, by <see cref="LatencyClasses"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RequestFigures(long Gets, long Puts, long Failed, ImmutableArray<long> Latencies)
+internal sealed record RequestFigures(long Gets, long Puts, long Failed, ImmutableArray<long> Latencies)
 {
     public static readonly RequestFigures None = new(0, 0, 0, [.. new long[LatencyClasses.BoundsMs.Length]]);
 

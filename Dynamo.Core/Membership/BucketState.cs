@@ -3,7 +3,7 @@ using Dynamo.Core.Buckets;
 namespace Dynamo.Core.Membership;
 
 /// <summary>A bucket's options with the number of times they were set. The higher number wins; of equal numbers, the greater options.</summary>
-public sealed record BucketEntry(long Version, BucketOptions Options)
+internal sealed record BucketEntry(long Version, BucketOptions Options)
 {
     public static BucketEntry Later(BucketEntry a, BucketEntry b)
     {

@@ -8,7 +8,7 @@ namespace Dynamo.Core.Membership;
 /// The state that nodes agree on by gossip (section 4.8): members, ring, buckets and staged changes. <see cref="Merge"/> is commutative, associative
 /// and idempotent, so rounds in any order end in one state. Reachability is not in it: that is each node's own opinion.
 /// </summary>
-public sealed record ClusterState(
+internal sealed record ClusterState(
     ImmutableSortedDictionary<NodeId, Member> Members, RingVersion Ring, ImmutableSortedDictionary<string, BucketEntry> Buckets,
     ImmutableSortedDictionary<NodeId, StagedChange> Changes)
 {

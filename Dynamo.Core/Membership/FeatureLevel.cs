@@ -1,7 +1,7 @@
 namespace Dynamo.Core.Membership;
 
 /// <summary>The release whose formats a cluster may use. The values are versions of the gossip protocol.</summary>
-public enum FeatureLevel
+internal enum FeatureLevel
 {
     V050 = 2,
     V060 = 3,
@@ -15,11 +15,9 @@ public enum FeatureLevel
     V0150 = 11,
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FeatureLevels
+internal static class FeatureLevels
 {
     /// <summary>The name that operators see.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public static string Release(this FeatureLevel level) => level switch
     {
         FeatureLevel.V050 => "0.5.0",
@@ -39,7 +37,7 @@ public static class FeatureLevels
 /// <summary>Cluster-wide values that only rise, so merging takes the maximum of each.</summary>
 /// <param name="Level">Null: not decided yet, or the cluster was founded before 0.6.0.</param>
 /// <param name="FoundingId">Tells a rebuilt cluster from its predecessor; 0: founded before 0.6.0.</param>
-public readonly record struct ClusterHeader(FeatureLevel? Level, long FoundingId = 0)
+internal readonly record struct ClusterHeader(FeatureLevel? Level, long FoundingId = 0)
 {
     /// <summary>See <see cref="Planning.Splitting"/>.</summary>
     internal long SplitMark { get; init; }

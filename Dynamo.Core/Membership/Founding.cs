@@ -9,8 +9,7 @@ namespace Dynamo.Core.Membership;
 /// </summary>
 /// <param name="replicas">The default N of the buckets.</param>
 /// <param name="hasSeeds">There are other nodes to ask.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Founding(ImmutableArray<NodeId> founders, int partitions, int replicas, bool hasSeeds)
+internal sealed class Founding(ImmutableArray<NodeId> founders, int partitions, int replicas, bool hasSeeds)
 {
     private const int RoundsToWait = 10;
     private int _rounds = hasSeeds ? 0 : RoundsToWait;

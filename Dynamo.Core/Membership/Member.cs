@@ -7,7 +7,7 @@ namespace Dynamo.Core.Membership;
 /// A member's status, decided by an operator's plan (<see cref="RingVersion.Standings"/>); only <see cref="Left"/> is the member's own report. Later values
 /// win over earlier ones.
 /// </summary>
-public enum MemberStatus : byte
+internal enum MemberStatus : byte
 {
     /// <summary>Known, owns nothing yet.</summary>
     Joining = 0,
@@ -34,7 +34,7 @@ public readonly record struct NodeAddress(string Host, int Port)
     public string Host { get; init => field = Canonical(value); } = Canonical(Host);
 
     /// <summary>The host as URIs and Akka.NET addresses spell it: IPv6 in brackets.</summary>
-    public string UriHost() => Host.Contains(':') ? $"[{Host}]" : Host;
+    internal string UriHost() => Host.Contains(':') ? $"[{Host}]" : Host;
 
     public override string ToString() => $"{UriHost()}:{Port}";
 
@@ -60,7 +60,7 @@ public readonly record struct NodeAddress(string Host, int Port)
 /// <summary>The cluster's entry for one node.</summary>
 /// <param name="Incarnation">Raised by the node itself: at each start, and to refute what others believe of it.</param>
 /// <param name="Weight">Its share of the ring in proportion to the others'; 1 to 1000.</param>
-public sealed record Member(NodeId Id, NodeAddress Address, long Incarnation, MemberStatus Status, string Zone, int Weight)
+internal sealed record Member(NodeId Id, NodeAddress Address, long Incarnation, MemberStatus Status, string Zone, int Weight)
 {
     public bool OwnsOrWill => Status is MemberStatus.Joining or MemberStatus.Up;
 

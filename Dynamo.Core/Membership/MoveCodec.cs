@@ -5,8 +5,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.Membership;
 
 /// <summary>The binary format of a state's bucket moves. Clients and 0.5.0 nodes get the state without them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MoveCodec
+internal static class MoveCodec
 {
     /// <summary>Writes nothing if there are no moves. The list must end its message.</summary>
     public static void Write(ByteWriter to, ClusterState state)

@@ -10,7 +10,7 @@ namespace Dynamo.Core.Membership;
 /// partition until every new one has reported that it holds the partition; from then on the new ones do. Reports only grow, so
 /// <see cref="Merge"/> is a join. Of two plans for one epoch the greater id wins everywhere, and the other plan is dropped whole.
 /// </summary>
-public sealed class RingVersion : IEquatable<RingVersion>
+internal sealed class RingVersion : IEquatable<RingVersion>
 {
     // The first ring has its number of replicas in the top bits of its id.
     private const int ReplicasShift = 56;

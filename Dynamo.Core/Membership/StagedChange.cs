@@ -2,7 +2,7 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Membership;
 
-public enum ChangeKind : byte
+internal enum ChangeKind : byte
 {
     /// <summary>The staged change was taken back.</summary>
     None = 0,
@@ -22,7 +22,7 @@ public enum ChangeKind : byte
 /// <param name="BaseEpoch">The epoch of the ring that the change was staged on: a commit of any plan makes it obsolete.</param>
 /// <param name="Version">Raised each time another change is staged for the node; the higher wins.</param>
 /// <param name="By">With <see cref="ChangeKind.Replace"/>: the node that takes over.</param>
-public sealed record StagedChange(long BaseEpoch, long Version, ChangeKind Kind, NodeId? By = null)
+internal sealed record StagedChange(long BaseEpoch, long Version, ChangeKind Kind, NodeId? By = null)
 {
     public static StagedChange Later(StagedChange a, StagedChange b) => Order(a).CompareTo(Order(b)) >= 0 ? a : b;
 

@@ -1,8 +1,7 @@
 namespace Dynamo.Core.Membership;
 
 /// <summary>Whether a get or listing that misses its quorum is served from the replicas that respond.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum StaleReads : byte
+internal enum StaleReads : byte
 {
     Never,
 

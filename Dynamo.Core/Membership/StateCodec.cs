@@ -7,8 +7,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.Membership;
 
 /// <summary>The binary form of the cluster's state: in gossip, on disk, and for its hash.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StateCodec
+internal static class StateCodec
 {
     // Beside a bucket's conflict mode, so that buckets without it keep the form that former versions read.
     private const int HasTtl = 0x80;

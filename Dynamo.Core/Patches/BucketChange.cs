@@ -4,8 +4,7 @@ using Dynamo.Core.Links;
 namespace Dynamo.Core.Membership;
 
 /// <summary>An operator's change of a bucket's options.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class BucketChange
+internal static class BucketChange
 {
     /// <summary>Buckets with options of their own. Their options travel to every client in one message; other buckets need none.</summary>
     public const int MaxBuckets = BucketTable.MaxBuckets;

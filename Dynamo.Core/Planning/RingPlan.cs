@@ -6,8 +6,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Membership;
 
 /// <summary>A change of the ring that cannot be staged or committed; the message says why and what to do.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PlanException(string message) : Exception(message);
+internal sealed class PlanException(string message) : Exception(message);
 
 /// <summary>
 /// The effect of committing the staged changes. A pure function of the cluster's state and of which replaced nodes answer: equal inputs make the same
@@ -17,7 +16,7 @@ public sealed class PlanException(string message) : Exception(message);
 /// <param name="Moves">The partitions that nodes receive.</param>
 /// <param name="Risks">Partitions that have fewer replicas or zones than they should under the new table.</param>
 /// <param name="Lost">Partitions with no owner left: data that only the old owners held is gone, and the new owners begin empty.</param>
-public sealed record RingPlan(
+internal sealed record RingPlan(
     long BaseEpoch, ulong Id, HashRing Target, ImmutableArray<Claimant> Claimants, ImmutableArray<NodeId> Removed, ImmutableArray<PlaceMove> Moves,
     ImmutableArray<PartitionRisk> Risks, ImmutableArray<int> Lost)
 {

@@ -6,8 +6,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Membership;
 
 /// <summary>Checks and carries out an operator's staging and commits.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Staging
+internal static class Staging
 {
     /// <exception cref="PlanException">There is no such node, or its status does not allow the change.</exception>
     public static ClusterState Stage(ClusterState state, NodeId node, ChangeKind kind, NodeId? by)

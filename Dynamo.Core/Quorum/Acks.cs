@@ -6,8 +6,7 @@ namespace Dynamo.Core.Quorum;
 /// <summary>The participants that had acknowledged a request at some moment. Two are equal only if they share their list of participants.</summary>
 /// <param name="Acked">A bit for each place.</param>
 /// <param name="Synced">A bit for each place that had the write on disk.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Acks(ImmutableArray<Participant> Participants, ulong Acked, ulong Synced)
+internal readonly record struct Acks(ImmutableArray<Participant> Participants, ulong Acked, ulong Synced)
 {
     internal PlaceSet AckedPlaces => new(Acked);
 

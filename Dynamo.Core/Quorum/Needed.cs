@@ -6,8 +6,7 @@ namespace Dynamo.Core.Quorum;
 /// <param name="Answers">From any participant, fallbacks too.</param>
 /// <param name="Primaries">How many of the answers must be from primaries.</param>
 /// <param name="Synced">How many of the answers must come after the write was synced to disk.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Needed(int Answers, int Primaries = 0, int Synced = 0)
+internal readonly record struct Needed(int Answers, int Primaries = 0, int Synced = 0)
 {
     public static Needed ForGet(QuorumRules rules) => new(rules.R, rules.PR);
 

@@ -9,8 +9,7 @@ namespace Dynamo.Core.Quorum;
 /// counts once, and a late one does not undo a failure that was counted.
 /// </summary>
 /// <remarks>It changes in place, as a part of its request: a copy is the quorum of another one.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public struct RequestQuorum
+internal struct RequestQuorum
 {
     public const int MaxParticipants = 64;
 

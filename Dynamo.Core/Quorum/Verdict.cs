@@ -1,7 +1,6 @@
 namespace Dynamo.Core.Quorum;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Verdict
+internal enum Verdict
 {
     Pending,
     Met,

@@ -4,8 +4,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Membership;
 
 /// <summary>One node's view of the cluster: the agreed state, and the nodes that it believes down now.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashSet<NodeId> Unreachable)
+internal sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashSet<NodeId> Unreachable)
 {
     // By partition. Chosen on first use: two threads may both choose, with equal results.
     private Choice?[] _choices = [];

@@ -1,8 +1,7 @@
 namespace Dynamo.Core.Membership;
 
 /// <summary>Why a node copies a partition from its peers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum FillCause
+internal enum FillCause
 {
     /// <summary>A plan gives the node the partition.</summary>
     Move,

@@ -12,8 +12,7 @@ namespace Dynamo.Core.Membership;
 /// (docs/decisions/placement.md). Requests and background jobs ask here, and do not read the ring's tables.
 /// </summary>
 /// <param name="fallback">The options of a bucket that has none of its own.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Placement(ClusterView view, BucketOptions fallback)
+internal sealed class Placement(ClusterView view, BucketOptions fallback)
 {
     public ClusterView View => view;
 

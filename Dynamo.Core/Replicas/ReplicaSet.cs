@@ -6,8 +6,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Membership;
 
 /// <summary>The nodes that are read and written for one bucket's keys in one partition. Made by <see cref="Placement"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct ReplicaSet
+internal readonly struct ReplicaSet
 {
     private readonly RingVersion _ring;
 

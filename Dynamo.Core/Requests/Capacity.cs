@@ -10,8 +10,7 @@ namespace Dynamo.Core.Requests;
 /// <param name="usual">The limit at first, and after a while of little load.</param>
 /// <param name="max">The highest limit, while many requests are fast.</param>
 /// <param name="target">The time that half of the requests should not exceed, at least 100 ms.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Capacity(int least, int usual, int max, TimeSpan target)
+internal sealed class Capacity(int least, int usual, int max, TimeSpan target)
 {
     private const double Fall = 0.97;
 

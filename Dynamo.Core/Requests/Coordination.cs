@@ -11,8 +11,7 @@ namespace Dynamo.Core.Requests;
 /// becomes a hint and a late answer a repair.
 /// </summary>
 /// <remarks>All times are from one monotonic clock.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class Coordination
+internal abstract class Coordination
 {
     private readonly TimeSpan _deadline;
     private RequestQuorum _quorum;

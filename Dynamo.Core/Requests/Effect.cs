@@ -4,8 +4,7 @@ using Dynamo.Core.Storage;
 namespace Dynamo.Core.Requests;
 
 /// <summary>A coordinator's next action for one request. A place is a participant's index in <see cref="Coordination.Participants"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Effect
+internal abstract record Effect
 {
     private Effect()
     {

@@ -5,7 +5,7 @@ namespace Dynamo.Core.Requests;
 
 // A spare is a participant that is asked only if another one is late, fails, abstains, refuses writes or disagrees.
 // It is pending in the quorum from the start.
-public sealed partial class GetCoordination
+internal sealed partial class GetCoordination
 {
     // The spares that are neither asked nor dismissed yet.
     private PlaceSet _spares;

@@ -24,8 +24,7 @@ namespace Dynamo.Core.Requests;
 /// The special cases are <see cref="Takers"/>, <see cref="EmptyHandedFallbacks"/>, <see cref="AbsenceProof"/>,
 /// <see cref="FormerShortfall"/> and <see cref="BeforeUpdate"/>.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class GetCoordination : Coordination
+internal sealed partial class GetCoordination : Coordination
 {
     // By place, shared by all gets.
     private static readonly (Effect Whole, Effect Digest)[] Asks =

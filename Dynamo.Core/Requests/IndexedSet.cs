@@ -1,15 +1,13 @@
 namespace Dynamo.Core.Requests;
 
 /// <summary>An item of a <see cref="IndexedSet{T}"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class Indexed
+internal abstract class Indexed
 {
     internal int Index { get; set; }
 }
 
 /// <summary>The requests under way. Each knows its index here, so that none is looked for. Not thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class IndexedSet<T>
+internal sealed class IndexedSet<T>
     where T : Indexed
 {
     private readonly List<T> _all = [];

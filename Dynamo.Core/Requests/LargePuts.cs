@@ -6,8 +6,7 @@ namespace Dynamo.Core.Requests;
 /// </summary>
 /// <remarks>All times are from one monotonic clock.</remarks>
 /// <param name="bytesAtOnce">Values of so many bytes, but at least one, are stored at a time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LargePuts(long bytesAtOnce)
+internal sealed class LargePuts(long bytesAtOnce)
 {
     /// <summary>The size from which a value counts as large.</summary>
     public const int LeastBytes = 256 << 10;

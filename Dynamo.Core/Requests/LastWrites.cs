@@ -7,8 +7,7 @@ namespace Dynamo.Core.Requests;
 /// missed anything.
 /// </summary>
 /// <remarks>All times are from one monotonic clock. Threads may share it: a race only costs or saves a read repair.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LastWrites
+internal sealed class LastWrites
 {
     private const int PlaceBits = 12;
     private readonly long[] _ticks = new long[1 << PlaceBits];

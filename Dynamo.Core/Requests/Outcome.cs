@@ -10,12 +10,10 @@ namespace Dynamo.Core.Requests;
 /// <summary>One line of a write's receipt: a node that stored it.</summary>
 /// <param name="FallbackFor">The primary for which the node keeps the write as a hint; null: the node is a primary itself.</param>
 /// <param name="Synced">The write was on the node's disk when it answered.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReceiptLine(NodeId Node, NodeId? FallbackFor, bool Synced);
+internal readonly record struct ReceiptLine(NodeId Node, NodeId? FallbackFor, bool Synced);
 
 /// <summary>The result that the client is told.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Outcome
+internal abstract record Outcome
 {
     private Outcome()
     {

@@ -10,16 +10,14 @@ namespace Dynamo.Core.Requests;
 /// <param name="MaxWait">Time after the last send from which a full window no longer blocks.</param>
 /// <param name="Linger">How long items that no client awaits are held back to share a message.</param>
 /// <param name="MinBatch">Number of items that are sent without lingering.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerQueueLimits(
+internal sealed record PeerQueueLimits(
     int Items, int BatchBytes, int Window, TimeSpan MaxWait, TimeSpan Linger, int MinBatch);
 
 /// <summary>
 /// Batches the items for one actor of one node. The next batch fills while earlier ones are in flight, so batches grow
 /// with load and a single request never waits.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerQueue<T>(NodeId node, PeerQueueLimits limits)
+internal sealed class PeerQueue<T>(NodeId node, PeerQueueLimits limits)
 {
     private readonly BatchQueue<T> _queued = new(limits.BatchBytes);
     private int _batchesInFlight;
@@ -64,8 +62,7 @@ public sealed class PeerQueue<T>(NodeId node, PeerQueueLimits limits)
 }
 
 /// <summary>One <see cref="PeerQueue{T}"/> per node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerQueues<T>(PeerQueueLimits limits, Action<PeerQueue<T>, ImmutableArray<T>> send)
+internal sealed class PeerQueues<T>(PeerQueueLimits limits, Action<PeerQueue<T>, ImmutableArray<T>> send)
 {
     // After one node stalls, nothing lingers for this long: quorums may need the other nodes' responses.
     private readonly TimeSpan _stallMemory = TimeSpan.FromSeconds(1);

@@ -14,8 +14,7 @@ namespace Dynamo.Core.Requests;
 /// One put or delete. The coordinator is place 0: its store takes the write first and mints the dot, and the resulting set goes to the others. A
 /// participant that fails is replaced by a fallback while there is one, even after the reply: the fallback keeps the write as a hint.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PutCoordination : Coordination
+internal sealed class PutCoordination : Coordination
 {
     private readonly CausalContext _context;
     private readonly int _settling;

@@ -5,8 +5,7 @@ namespace Dynamo.Core.Requests;
 /// the first may have been replaced since, or taken by the node that the client tried next. The second delivery is dropped without an answer: it carries
 /// the number of the first, whose answer serves both, and a failure sent for it could overtake that answer.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RecentWrites
+internal sealed class RecentWrites
 {
     /// <summary>The number of ids of both kinds that are kept.</summary>
     public const int MaxIds = PerLine << LineBits;

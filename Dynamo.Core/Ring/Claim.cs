@@ -5,15 +5,15 @@ namespace Dynamo.Core.Ring;
 /// <summary>A node that takes a part of the ring.</summary>
 /// <param name="Weight">Its share in proportion to the others', <see cref="Claim.MinWeight"/> to <see cref="Claim.MaxWeight"/>.</param>
 /// <param name="Zone">Shared by nodes that fail together; empty: a zone of its own.</param>
-public sealed record Claimant(NodeId Id, int Weight, string Zone);
+internal sealed record Claimant(NodeId Id, int Weight, string Zone);
 
 /// <summary>A partition with fewer nodes or zones than the replicas asked for.</summary>
 /// <param name="Nodes">Distinct claimants that own it.</param>
 /// <param name="Zones">Distinct zones of these nodes.</param>
-public readonly record struct PartitionRisk(int Partition, int Nodes, int Zones);
+internal readonly record struct PartitionRisk(int Partition, int Nodes, int Zones);
 
 /// <summary>A node that newly owns a partition: the partition's data moves to it.</summary>
-public readonly record struct PlaceMove(int Partition, NodeId To);
+internal readonly record struct PlaceMove(int Partition, NodeId To);
 
 /// <summary>
 /// Assigns partitions to nodes by the paper's strategy 3 (section 6.2): equal partitions, of which every node holds its share, with all
@@ -21,8 +21,7 @@ public readonly record struct PlaceMove(int Partition, NodeId To);
 /// the quotas it takes one that spans the most zones and, among these, moves the fewest places. It is a pure function of its
 /// arguments, so two nodes that plan the same change plan the same table.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Claim
+internal static class Claim
 {
     public const int MinWeight = 1;
     public const int MaxWeight = 1000;

@@ -10,7 +10,7 @@ namespace Dynamo.Core.Ring;
 /// bits of the token, each with the nodes that hold its replicas, in the order in which they are asked. A change of membership makes
 /// a new table with the next epoch.
 /// </summary>
-public sealed class HashRing : IEquatable<HashRing>
+internal sealed class HashRing : IEquatable<HashRing>
 {
     public const int MaxPartitions = 16384;
 

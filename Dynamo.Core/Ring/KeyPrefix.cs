@@ -1,8 +1,7 @@
 namespace Dynamo.Core.Ring;
 
 /// <summary>The keys of a bucket that begin with some bytes, and the items of such keys. Their encodings differ.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyPrefix
+internal sealed class KeyPrefix
 {
     /// <param name="plain">See <see cref="StorageKey.EncodedStart"/>; empty: all keys of all buckets.</param>
     public KeyPrefix(byte[] plain) => (Plain, OfItems) = (plain, plain.Length == 0 ? [] : ItemFormat.StartOf(plain));

@@ -4,8 +4,7 @@ namespace Dynamo.Core.Ring;
 
 /// <summary>Something for each node, where every request looks for it. Not thread-safe.</summary>
 /// <remarks>A ring gives the same few names again and again. These are recognised by their references, without hashing and comparing their letters.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeTable<T>
+internal sealed class NodeTable<T>
     where T : class
 {
     private const int Remembered = 4;

@@ -4,7 +4,7 @@ using System.Numerics;
 namespace Dynamo.Core.Ring;
 
 /// <summary>An immutable set of partitions, one bit each.</summary>
-public readonly struct PartitionSet : IEquatable<PartitionSet>
+internal readonly struct PartitionSet : IEquatable<PartitionSet>
 {
     public static readonly PartitionSet Empty = new([]);
 

@@ -3,15 +3,13 @@ using System.Collections.Immutable;
 namespace Dynamo.Core.Ring;
 
 /// <summary>A node that takes part in a request; <paramref name="FallbackFor"/> names the primary that it replaces, if it is a fallback.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Participant(NodeId Node, NodeId? FallbackFor)
+internal readonly record struct Participant(NodeId Node, NodeId? FallbackFor)
 {
     public bool IsPrimary => FallbackFor is null;
 }
 
 /// <summary>The sloppy quorum of section 4.6: the first N healthy nodes of the walk take part, fallbacks in the place of primaries that are down.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PreferenceList
+internal static class PreferenceList
 {
     /// <summary>
     /// Primaries first, in walk order. A primary that is down is replaced by the next healthy node beyond the primaries; if none

@@ -3,7 +3,7 @@ namespace Dynamo.Core.Ring;
 /// <summary>The sort keys that a query reads, in unsigned byte order, and its direction.</summary>
 /// <param name="Lower">Inclusive. Empty: from the first item.</param>
 /// <param name="Upper">Exclusive. Null: to the last item.</param>
-public sealed record SortRange(byte[] Lower, byte[]? Upper, bool IsDescending = false)
+internal sealed record SortRange(byte[] Lower, byte[]? Upper, bool IsDescending = false)
 {
     public static readonly SortRange All = new([], null);
 

@@ -3,7 +3,7 @@ using System.Text;
 namespace Dynamo.Core.Ring;
 
 /// <summary>A place on the ring: the first 8 bytes, big-endian, of MD5 of the key (section 4.2 of the paper).</summary>
-public readonly record struct Token(ulong Value) : IComparable<Token>
+internal readonly record struct Token(ulong Value) : IComparable<Token>
 {
     /// <summary>The index of the token's range, when the ring is cut into equal ranges.</summary>
     public int PartitionOf(int partitions) => (int)Math.BigMul(Value, (ulong)partitions, out _);
@@ -14,7 +14,7 @@ public readonly record struct Token(ulong Value) : IComparable<Token>
 }
 
 /// <summary>A bucket's name and a key's bytes, with their token. The bytes stored and hashed are <see cref="Encoded"/>.</summary>
-public readonly struct StorageKey : IEquatable<StorageKey>
+internal readonly struct StorageKey : IEquatable<StorageKey>
 {
     public const string DefaultBucket = "default";
     public const int MaxBucketBytes = 64;

@@ -6,8 +6,7 @@ namespace Dynamo.Core.Sessions;
 /// <param name="Clock">All writes that the session has seen of the key.</param>
 /// <param name="IsFound">The key had a value when the session last saw it.</param>
 /// <param name="Learned">When <paramref name="Clock"/> last grew.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SeenKey(CausalContext Clock, bool IsFound, TimeSpan Learned)
+internal sealed record SeenKey(CausalContext Clock, bool IsFound, TimeSpan Learned)
 {
     /// <summary>
     /// The cluster forgets a deleted key when its tombstone has stood for so long (dynamo.tombstones.grace, by default). A later write knows nothing of what was

@@ -3,8 +3,7 @@ using Dynamo.Core.Versioning;
 namespace Dynamo.Core.Storage;
 
 /// <summary>A store's free disk space, against the reserve that it keeps for deletes and compactions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DiskRoom
+internal enum DiskRoom
 {
     Enough,
 
@@ -22,8 +21,7 @@ public enum DiskRoom
 }
 
 /// <summary>Decides which writes a store takes as its disk fills.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DiskRoomRules
+internal static class DiskRoomRules
 {
     // A tombstone's entries in the indexes and the journal.
     private const int TombstoneBytes = 64;

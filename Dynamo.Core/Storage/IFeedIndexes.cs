@@ -8,20 +8,17 @@ namespace Dynamo.Core.Storage;
 /// <param name="Since">The first commit of the index. A record of an earlier commit has no row yet.</param>
 /// <param name="IsBuilt">Every record of the bucket has a row.</param>
 /// <param name="Tombstones">The rows whose records hold only tombstones.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FeedIndex(ulong Id, long Since, bool IsBuilt, long Tombstones);
+internal sealed record FeedIndex(ulong Id, long Since, bool IsBuilt, long Tombstones);
 
 /// <summary>A place in a feed index: after all rows of earlier commits, and after this commit's rows up to a token.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FeedPosition(ulong Index, long Commit, ulong Token = ulong.MaxValue)
+internal readonly record struct FeedPosition(ulong Index, long Commit, ulong Token = ulong.MaxValue)
 {
     /// <summary>The last commit whose rows are all before this position.</summary>
     public long WholeCommit => Token == ulong.MaxValue ? Commit : Commit - 1;
 }
 
 /// <param name="State">Equal for records that read the same, on any replica.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FeedRow(StorageKey Key, ulong State)
+internal readonly record struct FeedRow(StorageKey Key, ulong State)
 {
     /// <summary>A burial keeps the digest, but changes the earliest expiry.</summary>
     /// <param name="expiresMs">The earliest expiry of a value; 0: none expires.</param>
@@ -29,12 +26,10 @@ public readonly record struct FeedRow(StorageKey Key, ulong State)
 }
 
 /// <param name="IsEnd">No row followed <paramref name="To"/> when the page was read.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FeedRows(ImmutableArray<FeedRow> Rows, FeedPosition To, bool IsEnd);
+internal sealed record FeedRows(ImmutableArray<FeedRow> Rows, FeedPosition To, bool IsEnd);
 
 /// <summary>The indexes behind the change feeds (docs/decisions/feed.md). Any thread may call.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IFeedIndexes
+internal interface IFeedIndexes
 {
     /// <summary>By bucket, as of the last commit. Cheap.</summary>
     IReadOnlyDictionary<string, FeedIndex> All { get; }

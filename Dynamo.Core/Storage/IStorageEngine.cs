@@ -6,8 +6,7 @@ using Dynamo.Core.Versioning;
 namespace Dynamo.Core.Storage;
 
 /// <summary>A store that cannot be used as it is; the message says which, why, and what to do.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreException : Exception
+internal sealed class StoreException : Exception
 {
     public StoreException(string message)
         : base(message)
@@ -40,21 +39,17 @@ public sealed class StoreException : Exception
 
 /// <param name="Keys">The store's own records, tombstones included.</param>
 /// <param name="Bytes">Bytes of keys and records, without the engine's overhead.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StoreFigures(long Keys, long Bytes, long Hints, long HintBytes);
+internal readonly record struct StoreFigures(long Keys, long Bytes, long Hints, long HintBytes);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StoredRecord(StorageKey Key, Record Record);
+internal readonly record struct StoredRecord(StorageKey Key, Record Record);
 
 /// <summary>Hints kept for one node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HintCount(NodeId Owner, long Hints);
+internal readonly record struct HintCount(NodeId Owner, long Hints);
 
 /// <summary>One committed transaction.</summary>
 /// <param name="Number">Counts the store's transactions since its creation, without gaps.</param>
 /// <param name="Changes">One for each own record whose digest has changed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Committed(long Number, ImmutableArray<RecordChange> Changes)
+internal sealed record Committed(long Number, ImmutableArray<RecordChange> Changes)
 {
     /// <summary>The store was rebuilt or has lost commits: the changes are unknown, and the number may jump.</summary>
     public bool IsReset { get; init; }
@@ -64,8 +59,7 @@ public sealed record Committed(long Number, ImmutableArray<RecordChange> Changes
 /// One node's store: its own records, the hints it keeps for others, and a few named values. Reads may come from any thread at
 /// any time; writes are applied in order of arrival, one transaction for all that wait.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStorageEngine : IDisposable
+internal interface IStorageEngine : IDisposable
 {
     /// <summary>The engine's name, in the settings and for display.</summary>
     string Name { get; }

@@ -3,8 +3,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Storage;
 
 /// <summary>A store's own records, tombstones included, as they were at one moment. Used by one thread at a time; gives its space back when it is disposed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStoreSnapshot : IDisposable
+internal interface IStoreSnapshot : IDisposable
 {
     /// <summary>The token ranges in which the snapshot may lack acknowledged writes.</summary>
     StoreGaps Gaps => StoreGaps.None;

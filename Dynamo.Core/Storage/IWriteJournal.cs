@@ -3,17 +3,14 @@ using Dynamo.Core.Versioning;
 namespace Dynamo.Core.Storage;
 
 /// <summary>A write that this store has coordinated.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct JournalEntry(RecordKey Key, Dot Dot);
+internal readonly record struct JournalEntry(RecordKey Key, Dot Dot);
 
 /// <param name="End">The position of the next page.</param>
 /// <param name="HasHole">Entries before <paramref name="End"/> were trimmed or lost.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JournalPage(IReadOnlyList<JournalEntry> Entries, long End, bool HasHole);
+internal sealed record JournalPage(IReadOnlyList<JournalEntry> Entries, long End, bool HasHole);
 
 /// <summary>The writes that linked data centres still need, in commit order. Positions count bytes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IWriteJournal
+internal interface IWriteJournal
 {
     /// <summary>Off when a store opens. A change holds for the writes that are submitted afterwards.</summary>
     bool IsOn { get; set; }

@@ -5,8 +5,7 @@ namespace Dynamo.Core.Storage;
 /// <summary>A record without its values.</summary>
 /// <param name="Bytes">The size of key and record.</param>
 /// <param name="LiveUntilMs">When the last value expires; 0: deleted; <see cref="long.MaxValue"/>: never.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeySummary(StorageKey Key, ulong Digest, int Bytes, long LiveUntilMs)
+internal readonly record struct KeySummary(StorageKey Key, ulong Digest, int Bytes, long LiveUntilMs)
 {
     /// <summary>The commit that wrote the record, if it holds only tombstones; otherwise 0.</summary>
     public long DeletedAt { get; init; }
@@ -15,8 +14,7 @@ public readonly record struct KeySummary(StorageKey Key, ulong Digest, int Bytes
 }
 
 /// <summary>The keys between two tokens, both included, that follow a key in scan order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyRange(Token First, Token Last, StorageKey? After = null)
+internal readonly record struct KeyRange(Token First, Token Last, StorageKey? After = null)
 {
     public static readonly KeyRange All = new(new Token(0), new Token(ulong.MaxValue));
 
@@ -25,8 +23,7 @@ public readonly record struct KeyRange(Token First, Token Last, StorageKey? Afte
 }
 
 /// <summary>The work queues of a store.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DueKind : byte
+internal enum DueKind : byte
 {
     /// <summary>Records with a value that expires, by the earliest expiry in milliseconds since 1970.</summary>
     Expiry,
@@ -38,23 +35,20 @@ public enum DueKind : byte
 }
 
 /// <param name="At">The position in the queue; see <see cref="DueKind"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DueKey(long At, StorageKey Key);
+internal readonly record struct DueKey(long At, StorageKey Key);
 
 /// <param name="Keys">Keys that hold a value.</param>
 /// <param name="Bytes">The uncompressed size of keys and records, tombstones included.</param>
 public readonly record struct BucketSize(string Bucket, long Keys, long Bytes);
 
 /// <summary>The encoded hash trees as of a commit.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TreeCheckpoint(long Commit, ReadOnlyMemory<byte> Trees);
+internal sealed record TreeCheckpoint(long Commit, ReadOnlyMemory<byte> Trees);
 
 /// <param name="UsedBytes">The size of the store's files.</param>
 /// <param name="FreeBytes">The free space of their file system.</param>
 /// <param name="CompactionDebtBytes">Bytes that compactions must rewrite to catch up.</param>
 /// <param name="IsStalled">Writes are delayed or stopped until compactions catch up.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DiskStats(long UsedBytes, long FreeBytes, long CompactionDebtBytes, bool IsStalled)
+internal readonly record struct DiskStats(long UsedBytes, long FreeBytes, long CompactionDebtBytes, bool IsStalled)
 {
     /// <summary>Commits take over a second.</summary>
     public bool IsSlow { get; init; }
@@ -73,8 +67,7 @@ public readonly record struct DiskStats(long UsedBytes, long FreeBytes, long Com
 }
 
 /// <param name="Reason">For the operator; null while there is enough room.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DiskSpace(DiskRoom Room, long ReserveBytes, string? Reason)
+internal sealed record DiskSpace(DiskRoom Room, long ReserveBytes, string? Reason)
 {
     public static DiskSpace Unlimited { get; } = new(DiskRoom.Enough, 0, null);
 

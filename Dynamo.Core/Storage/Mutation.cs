@@ -7,8 +7,7 @@ using Dynamo.Core.Versioning;
 namespace Dynamo.Core.Storage;
 
 /// <summary>The place of a record in a store: the store's own copy of the key, or a hint kept for another node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RecordKey
+internal readonly record struct RecordKey
 {
     // As a nullable struct it would take a third more: each write makes half a dozen of these.
     private readonly string? _hintFor;
@@ -26,16 +25,14 @@ public readonly record struct RecordKey
 
 /// <summary>The parts of a store that a mutation may use inside its transaction.</summary>
 /// <param name="NextSequence">The store's sequence, raised by one and saved with the transaction.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MintingStore(StoreId Store, Func<long> NextSequence)
+internal sealed record MintingStore(StoreId Store, Func<long> NextSequence)
 {
     /// <summary>The ids that the store gave up at crashes, newest first. No store mints dots under them any more.</summary>
     public ImmutableArray<StoreId> FormerIds { get; init; } = [];
 }
 
 /// <summary>The result of a mutation.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Applied
+internal sealed record Applied
 {
     // The default value, which is no dot, in the place of null.
     private readonly Dot _minted;
@@ -93,12 +90,10 @@ public sealed record Applied
 }
 
 /// <param name="IsCondition">The write's condition did not hold; otherwise its operation does not fit what the key holds.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MintRefusal(bool IsCondition, string Reason);
+internal sealed record MintRefusal(bool IsCondition, string Reason);
 
 /// <summary>A change of one record, applied by the engine to the current record. Pure: it may run again.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Mutation(RecordKey Key)
+internal abstract record Mutation(RecordKey Key)
 {
     /// <summary>The approximate size of the mutation's content, in bytes.</summary>
     public virtual long Bytes => Key.Key.Encoded.Length;
@@ -127,8 +122,7 @@ public abstract record Mutation(RecordKey Key)
 /// <summary>Asks for a second stamp of a write that a replica did not keep, because it holds a later one that has not seen the write.</summary>
 /// <param name="Dot">The write under its stamp so far.</param>
 /// <param name="AboveMs">The later write's stamp.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StampAgain(Dot Dot, long AboveMs)
+internal sealed record StampAgain(Dot Dot, long AboveMs)
 {
     /// <summary>The client still waits, so any write that has replaced this one since is concurrent, and may lose.</summary>
     public bool IsPending { get; init; }
@@ -139,8 +133,7 @@ public sealed record StampAgain(Dot Dot, long AboveMs)
 /// <param name="Operation">Computes the value from what the key holds.</param>
 /// <param name="MaxValueBytes">Limit of the computed value.</param>
 /// <param name="IsAgain">Another store was sent the write before, and may have taken it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MintTerms(long NowMs, PutCondition Condition, DataOperation? Operation, int MaxValueBytes, bool IsAgain = false)
+internal sealed record MintTerms(long NowMs, PutCondition Condition, DataOperation? Operation, int MaxValueBytes, bool IsAgain = false)
 {
     /// <summary>What a read quorum held before the operation or condition; merged into the record first.</summary>
     public VersionSet Observed { get; init; } = VersionSet.Empty;
@@ -153,8 +146,7 @@ public sealed record MintTerms(long NowMs, PutCondition Condition, DataOperation
 }
 
 /// <summary>Merges in another replica's set.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MergeIn(RecordKey Key, VersionSet Set, ConflictMode Conflicts) : Mutation(Key)
+internal sealed record MergeIn(RecordKey Key, VersionSet Set, ConflictMode Conflicts) : Mutation(Key)
 {
     public override long Bytes => base.Bytes + Set.ValueBytes;
 
@@ -186,8 +178,7 @@ public sealed record MergeIn(RecordKey Key, VersionSet Set, ConflictMode Conflic
 /// </param>
 /// <param name="Again">The write is here and gets a second stamp. No dot means then that a later write has replaced it since.</param>
 /// <param name="Terms">Null: the write is stored as it is.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Mint(
+internal sealed record Mint(
     RecordKey Key, Write Write, ConflictMode Conflicts, long MaxBytes = long.MaxValue, StampAgain? Again = null, MintTerms? Terms = null) : Mutation(Key)
 {
     public override long Bytes => base.Bytes + Write.Value.Length + (Terms?.Operation?.Bytes ?? 0);
@@ -293,8 +284,7 @@ public sealed record Mint(
 
 /// <summary>Gives back the space of values that have expired: they become tombstones.</summary>
 /// <param name="NowMs">Milliseconds since 1970, less the tolerated clock skew.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BuryExpired(RecordKey Key, long NowMs) : Mutation(Key)
+internal sealed record BuryExpired(RecordKey Key, long NowMs) : Mutation(Key)
 {
     public override Applied Apply(Record current, MintingStore store)
     {
@@ -304,8 +294,7 @@ public sealed record BuryExpired(RecordKey Key, long NowMs) : Mutation(Key)
 }
 
 /// <summary>Drops a record if it still holds exactly this set: a hint that its owner has stored, a tombstone that all primaries hold.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DropIf(RecordKey Key, VersionSet Set) : Mutation(Key)
+internal sealed record DropIf(RecordKey Key, VersionSet Set) : Mutation(Key)
 {
     public override Applied Apply(Record current, MintingStore store) =>
         new(Key, current, current.Versions.Equals(Set) && !current.Versions.Revives(Set) ? Record.None : current);

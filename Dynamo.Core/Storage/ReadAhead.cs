@@ -3,12 +3,10 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Storage;
 
 /// <summary>A point read of a record, or of its digest alone.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyRead(RecordKey Key, bool IsDigestOnly = false);
+internal readonly record struct KeyRead(RecordKey Key, bool IsDigestOnly = false);
 
 /// <summary>Lets background work that reads key by key keep several disk reads in flight.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ReadAhead
+internal static class ReadAhead
 {
     /// <summary>The reads that one background job has in flight. Requests queue behind no more than these.</summary>
     public const int Window = 16;

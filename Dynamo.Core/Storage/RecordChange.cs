@@ -6,8 +6,7 @@ namespace Dynamo.Core.Storage;
 /// <summary>A write as the hash trees see it. It holds no key, so that thousands of them cost no GC time.</summary>
 /// <param name="Digests">The XOR of the record's digests before and after the write.</param>
 /// <param name="Bucket">See <see cref="BucketOf"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RecordChange(Token Token, ulong Digests, ulong Bucket = 0)
+internal readonly record struct RecordChange(Token Token, ulong Digests, ulong Bucket = 0)
 {
     public static RecordChange Of(StorageKey key, ulong digests) => new(key.Token, digests, BucketOf(key.Encoded));
 

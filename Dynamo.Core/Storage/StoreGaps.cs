@@ -5,8 +5,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.Storage;
 
 /// <summary>The token ranges in which a store may lack acknowledged writes. Ranges include both ends.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreGaps
+internal sealed class StoreGaps
 {
     private StoreGaps(ImmutableArray<(Token First, Token Last)> ranges, long generation, bool isNewStore) =>
         (Ranges, Generation, IsNewStore) = (ranges, generation, isNewStore);

@@ -8,8 +8,7 @@ namespace Dynamo.Core.Tombstones;
 /// <summary>A member's answer about one key.</summary>
 /// <param name="Digest">Of the set it holds; 0: it holds none.</param>
 /// <param name="IsVetoed">It holds a hint of the key, retains the record for a feed, or cannot tell.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HeldKey(ulong Digest, bool IsVetoed);
+internal readonly record struct HeldKey(ulong Digest, bool IsVetoed);
 
 /// <summary>
 /// Decides whether a tombstone may be removed for good. The key's first primary removes it, and only when all primaries
@@ -17,8 +16,7 @@ public readonly record struct HeldKey(ulong Digest, bool IsVetoed);
 /// cover it. A member says so in its <see cref="Vouch"/>, or is asked about the key.
 /// </summary>
 /// <param name="fallback">The options of a bucket that has none of its own.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Reaping(ClusterView view, BucketOptions fallback)
+internal sealed class Reaping(ClusterView view, BucketOptions fallback)
 {
     private readonly Placement _placement = new(view, fallback);
     private readonly Dictionary<int, NodeId[]> _witnesses = [];

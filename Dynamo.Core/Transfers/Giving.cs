@@ -5,8 +5,7 @@ namespace Dynamo.Core.Transfers;
 
 /// <summary>One partition being searched for records that this node does not own, with the progress of the search.</summary>
 /// <param name="change">The number of the last change of ring or buckets when the search began.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Giving(int partition, int change, TimeSpan began)
+internal sealed class Giving(int partition, int change, TimeSpan began)
 {
     private long _bytes;
 

@@ -16,8 +16,7 @@ namespace Dynamo.Core.Transfers;
 /// <param name="bucket">The options of a bucket that has none of its own.</param>
 /// <param name="dropDelay">The time for which a partition must have belonged to other nodes.</param>
 /// <remarks>All times are from one monotonic clock.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dropDelay, IHoldings holdings)
+internal sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dropDelay, IHoldings holdings)
 {
     // A look at a partition of others reads one key. A round of looks is over in a minute, whatever the number of partitions. A node that leaves looks at all of
     // them at once: it only waits for this.

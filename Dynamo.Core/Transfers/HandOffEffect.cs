@@ -6,12 +6,10 @@ using Dynamo.Core.Storage;
 namespace Dynamo.Core.Transfers;
 
 /// <summary>The records about to be dropped here that one owner should hold.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OwnersPart(NodeId Owner, ImmutableArray<KeySummary> Records);
+internal sealed record OwnersPart(NodeId Owner, ImmutableArray<KeySummary> Records);
 
 /// <summary>The next action of an ownership handoff.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record HandOffEffect
+internal abstract record HandOffEffect
 {
     private HandOffEffect()
     {

@@ -4,8 +4,7 @@ using Dynamo.Core.Storage;
 namespace Dynamo.Core.Transfers;
 
 /// <summary>The current contents of a node's store, as far as a hand-off needs them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IHoldings
+internal interface IHoldings
 {
     /// <summary>The store keeps hints for other nodes.</summary>
     bool HasHints { get; }

@@ -10,8 +10,7 @@ namespace Dynamo.Core.Transfers;
 /// with each source brings the rest.
 /// </summary>
 /// <param name="owners">The sources. The first sends the chunks of a move.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class IncomingPartition(
+internal sealed class IncomingPartition(
     int partition, HashRing ring, ImmutableArray<NodeId> owners, StorageKey? resumeAfter, TimeSpan began,
     FillCause cause = FillCause.Move)
 {
@@ -74,5 +73,4 @@ public sealed class IncomingPartition(
 /// <summary>A received chunk; those of its records that belong to this node are stored.</summary>
 /// <param name="Last">Its last key; null: it was empty.</param>
 /// <param name="IsLast">The source has no more.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StoredChunk(int Keys, long Bytes, StorageKey? Last, bool IsLast);
+internal readonly record struct StoredChunk(int Keys, long Bytes, StorageKey? Last, bool IsLast);

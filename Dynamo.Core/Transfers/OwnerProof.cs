@@ -6,8 +6,7 @@ using Dynamo.Core.Versioning;
 namespace Dynamo.Core.Transfers;
 
 /// <summary>Checks one owner's answers for its part: a record that the owner holds exactly as here, or has stored now, is safe with it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class OwnerProof
+internal static class OwnerProof
 {
     /// <param name="digests">The digests of the owner's records, in order.</param>
     /// <returns>The records to send to the owner; null: the number of digests is wrong, and the answer proves nothing.</returns>

@@ -6,8 +6,7 @@ namespace Dynamo.Core.Transfers;
 /// <param name="Source">The node that sends it; null while none is chosen, and for a hand-off.</param>
 /// <param name="Covered">The part that is done, 0 to 1, by tokens.</param>
 /// <param name="Waiting">The reason why nothing moves now; empty: it moves.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionProgress(int Partition, NodeId? Source, long Keys, long Bytes, double Covered, TimeSpan Elapsed, string Waiting)
+internal sealed record PartitionProgress(int Partition, NodeId? Source, long Keys, long Bytes, double Covered, TimeSpan Elapsed, string Waiting)
 {
     public long BytesPerSecond => (long)(Bytes / Math.Max(0.001, Elapsed.TotalSeconds));
 

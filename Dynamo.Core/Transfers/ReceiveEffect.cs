@@ -4,8 +4,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Transfers;
 
 /// <summary>The next action of a node that receives partitions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ReceiveEffect
+internal abstract record ReceiveEffect
 {
     private ReceiveEffect()
     {

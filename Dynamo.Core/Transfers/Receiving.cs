@@ -17,8 +17,7 @@ namespace Dynamo.Core.Transfers;
 /// <param name="view">The view until another is known.</param>
 /// <param name="savedCursor">The position of an earlier life of this node, if it was receiving a partition.</param>
 /// <remarks>All times are from one monotonic clock.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCursor)
+internal sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCursor)
 {
     private readonly Dictionary<(int Partition, FillCause Cause), string> _waiting = [];
 

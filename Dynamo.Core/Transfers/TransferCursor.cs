@@ -4,8 +4,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.Transfers;
 
 /// <summary>The position in a partition that is being received, saved in the store so that a restart does not start over.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransferCursor(ulong PlanId, int Partition, StorageKey After)
+internal sealed record TransferCursor(ulong PlanId, int Partition, StorageKey After)
 {
     public const string Name = "transfer";
 

@@ -6,8 +6,7 @@ namespace Dynamo.Core.Versioning;
 /// An exact set of dots: for each tenure all dots up to a count (the version vector of the paper's section 4.4), and the
 /// runs of dots that are known without their predecessors. It never claims a dot that was not seen, and is never pruned.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CausalContext : IEquatable<CausalContext>
+internal sealed class CausalContext : IEquatable<CausalContext>
 {
     public static readonly CausalContext Empty = new([], []);
 

@@ -3,8 +3,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.Versioning;
 
 /// <summary>The media type and content coding of a value. The store never interprets them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ContentHeaders
+internal sealed record ContentHeaders
 {
     public const int MaxLength = 255;
 

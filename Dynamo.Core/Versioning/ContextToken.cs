@@ -7,8 +7,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.Versioning;
 
 /// <summary>A client sent a context that this cluster did not issue for this key.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BadContextException(string message) : Exception(message);
+internal sealed class BadContextException(string message) : Exception(message);
 
 /// <summary>
 /// Seals a <see cref="CausalContext"/> into the opaque bytes a client carries from get to put, and opens them again: a form byte, the
@@ -16,8 +15,7 @@ public sealed class BadContextException(string message) : Exception(message);
 /// or one of another key or cluster, is refused, so that it cannot replace writes that its bearer never saw.
 /// </summary>
 /// <remarks>Not thread-safe: it reuses its seals and its buffer.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
+internal sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
 {
     private const byte Form = 3;
 

@@ -1,8 +1,7 @@
 namespace Dynamo.Core.Versioning;
 
 /// <summary>The identity of one store, minted at random when the store is created, and again when it may have lost its tail.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StoreId(ulong Value) : IComparable<StoreId>
+internal readonly record struct StoreId(ulong Value) : IComparable<StoreId>
 {
     public int CompareTo(StoreId other) => Value.CompareTo(other.Value);
 
@@ -13,8 +12,7 @@ public readonly record struct StoreId(ulong Value) : IComparable<StoreId>
 /// One store's unbroken custody of one key. <paramref name="Start"/> comes from the store's sequence, which only grows, so a store
 /// that dropped a key and meets it again starts a new tenure and can never reuse a dot (docs/decisions/versions.md).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Tenure(StoreId Store, long Start) : IComparable<Tenure>
+internal readonly record struct Tenure(StoreId Store, long Start) : IComparable<Tenure>
 {
     public int CompareTo(Tenure other)
     {
@@ -24,8 +22,7 @@ public readonly record struct Tenure(StoreId Store, long Start) : IComparable<Te
 }
 
 /// <summary>Dots of one tenure in sequence, both ends included.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DotRun(Tenure Tenure, long First, long Last) : IComparable<DotRun>
+internal readonly record struct DotRun(Tenure Tenure, long First, long Last) : IComparable<DotRun>
 {
     public int CompareTo(DotRun other)
     {
@@ -37,8 +34,7 @@ public readonly record struct DotRun(Tenure Tenure, long First, long Last) : ICo
 }
 
 /// <summary>The name of one write: the <paramref name="Count"/>-th (from 1, without gaps) of a tenure.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Dot(Tenure Tenure, long Count) : IComparable<Dot>
+internal readonly record struct Dot(Tenure Tenure, long Count) : IComparable<Dot>
 {
     public int CompareTo(Dot other)
     {

@@ -1,8 +1,7 @@
 namespace Dynamo.Core.Versioning;
 
 /// <summary>What must be true of a key for a put to be carried out. The numbers are part of the wire form.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PutCondition : byte
+internal enum PutCondition : byte
 {
     None = 0,
 
@@ -13,8 +12,7 @@ public enum PutCondition : byte
     IfContext = 2,
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PutConditions
+internal static class PutConditions
 {
     internal const string Gone = "the key was deleted or has expired since the context was read";
 

@@ -3,14 +3,12 @@ using System.Collections.Immutable;
 namespace Dynamo.Core.Versioning;
 
 /// <param name="TtlMs">Time until the value expires; 0: never.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SiblingMetadata(ContentHeaders? Content, long TtlMs);
+internal readonly record struct SiblingMetadata(ContentHeaders? Content, long TtlMs);
 
 /// <summary>What a get reports beside the values.</summary>
 /// <param name="Values">One per plain value, in the same order; empty if no sibling has any metadata.</param>
 /// <param name="DataTtlMs">Time until the last part of the data type expires; 0: never, or there is none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadMetadata(ImmutableArray<SiblingMetadata> Values, long DataTtlMs)
+internal sealed record ReadMetadata(ImmutableArray<SiblingMetadata> Values, long DataTtlMs)
 {
     public static readonly ReadMetadata None = new([], 0);
 

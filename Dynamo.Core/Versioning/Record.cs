@@ -7,8 +7,7 @@ namespace Dynamo.Core.Versioning;
 /// One store's record of one key: the version set, and the start of the store's current tenure of the key (0: it has minted no dot since
 /// it took the key on). The tenure is local to the store and never sent.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Record(long TenureStart, VersionSet Versions)
+internal sealed record Record(long TenureStart, VersionSet Versions)
 {
     // Reads and hash trees ask for it again and again. 0: not computed yet, or the set is empty.
     private ulong _digest;

@@ -7,8 +7,7 @@ namespace Dynamo.Core.Versioning;
 /// Cuts a set that is too large for one message into slices. Each slice is a valid set that claims its own siblings' dots only; the first also claims
 /// the writes that were replaced. So slices merge into any replica one at a time, in any order, and all of them together are the whole set.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SetSlices
+internal static class SetSlices
 {
     /// <param name="maxBytes">Bound of one slice by <see cref="VersionSet.Bytes"/>; a larger sibling travels alone.</param>
     public static IEnumerable<VersionSet> Of(VersionSet set, long maxBytes)

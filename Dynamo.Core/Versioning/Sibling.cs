@@ -8,8 +8,7 @@ namespace Dynamo.Core.Versioning;
 /// <param name="TimestampMs">Milliseconds since 1970 at the coordinator; read only in last-write-wins buckets, which any bucket may become.</param>
 /// <param name="ExpiresMs">From then on the value is as good as deleted, in milliseconds since 1970; 0: never.</param>
 /// <param name="IsTyped">The value is one of a data type (DataTypes/DataValue.cs); otherwise its bytes mean nothing to the store.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Sibling(
+internal sealed record Sibling(
     Dot Dot, ReadOnlyMemory<byte> Value, bool IsTombstone, ulong WriteId, long TimestampMs, long ExpiresMs = 0, bool IsTyped = false)
 {
     public ContentHeaders? Content { get; init; }

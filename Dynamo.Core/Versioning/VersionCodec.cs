@@ -7,8 +7,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.Versioning;
 
 /// <summary>The binary form of contexts, version sets and records: on the wire, in the store, and for digests.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class VersionCodec
+internal static class VersionCodec
 {
     private const int StoreBytes = 8;
 

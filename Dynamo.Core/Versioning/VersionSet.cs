@@ -5,8 +5,7 @@ namespace Dynamo.Core.Versioning;
 
 /// <summary>The content of a put (or delete). The parameters of <see cref="Sibling"/> describe the rest.</summary>
 /// <param name="Context">The writes that the writer has seen.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Write(
+internal sealed record Write(
     CausalContext Context, ReadOnlyMemory<byte> Value, bool IsTombstone, ulong WriteId, long TimestampMs, long ExpiresMs = 0, bool IsTyped = false)
 {
     public ContentHeaders? Content { get; init; }
@@ -35,8 +34,7 @@ public sealed record Write(
 /// A dotted version vector set: the siblings of one key and the exact set of writes they descend from (sections 4.4 and 4.5 of the paper).
 /// <see cref="Merge"/> is commutative, associative and idempotent, so replicas that exchange sets in any order become equal.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class VersionSet : IEquatable<VersionSet>
+internal sealed class VersionSet : IEquatable<VersionSet>
 {
     /// <summary>Approximate bytes of a sibling beside its value.</summary>
     public const int SiblingBytes = 32;

@@ -5,8 +5,7 @@ namespace Dynamo.Core.Wire;
 
 /// <summary>Takes items one by one and returns them in order, in batches of bounded size. Not thread-safe.</summary>
 /// <param name="maxBytes">Max size of a batch. A larger item goes alone.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BatchQueue<T>(long maxBytes)
+internal sealed class BatchQueue<T>(long maxBytes)
 {
     private readonly List<T> _items = [];
     private readonly List<int> _sizes = [];

@@ -3,8 +3,7 @@ namespace Dynamo.Core.Wire;
 /// <summary>Room in one message or page. The first item always fits, so an item larger than the bound travels alone.</summary>
 /// <param name="maxBytes">Bound of all items together.</param>
 /// <param name="maxItems">From 1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public struct ByteBudget(long maxBytes, int maxItems = int.MaxValue)
+internal struct ByteBudget(long maxBytes, int maxItems = int.MaxValue)
 {
     private long _bytes;
     private int _items;

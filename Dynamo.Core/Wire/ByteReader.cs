@@ -5,12 +5,10 @@ using System.Text;
 namespace Dynamo.Core.Wire;
 
 /// <summary>Bytes that are not what a reader expects: truncated, too long, or of an unknown form.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MalformedBytesException(string message) : Exception(message);
+internal sealed class MalformedBytesException(string message) : Exception(message);
 
 /// <summary>Reads what <see cref="ByteWriter"/> wrote, and trusts none of it: every length is checked against what is left.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct ByteReader
+internal ref struct ByteReader
 {
     /// <summary><see cref="KeptBytes"/> up to this length are always a copy.</summary>
     public const int AlwaysCopied = 64 << 10;

@@ -1,8 +1,7 @@
 namespace Dynamo.Core.Wire;
 
 /// <summary>Cuts items into messages of bounded size. An item larger than the bound goes alone.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ByteSlices
+internal static class ByteSlices
 {
     /// <returns>The end of the slice that begins at <paramref name="start"/>: as many items as fit, and at least one if there is one.</returns>
     public static int End<T>(ReadOnlySpan<T> items, int start, long maxBytes, Func<T, int> sizeOf)

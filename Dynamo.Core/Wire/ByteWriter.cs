@@ -6,7 +6,7 @@ using System.Text;
 namespace Dynamo.Core.Wire;
 
 /// <summary>Writes the project's binary forms (wire, store, context) into one pooled buffer that grows. Not thread-safe.</summary>
-public sealed class ByteWriter
+internal sealed class ByteWriter
 {
     private const int Long = 64 << 10;
     private const int MaxVarintBytes = 10;

@@ -1,5 +1,8 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.Unicode;
+using Dynamo.Core.Wire;
 using Dynamo.Http.Errors;
 using Dynamo.Http.Memory;
 using Dynamo.Http.Routing;
@@ -34,7 +37,7 @@ internal static class Body
         if (bytes.IsEmpty) return otherwise ?? throw new ProblemException(400, $"the body is empty: expected {example}", "body", example);
         if (!MediaTypeHeaderValue.TryParse(http.Request.ContentType, out var given) || !given.MediaType.Equals(MediaTypes.Json, StringComparison.OrdinalIgnoreCase))
             throw new ProblemException(415, $"Content-Type: '{http.Request.ContentType}' is not {MediaTypes.Json}", "Content-Type", MediaTypes.Json);
-        var json = JsonEncoding.ToUtf8(bytes.Span, HeaderUtilities.RemoveQuotes(given.Charset).ToString());
+        var json = ToUtf8(bytes.Span, HeaderUtilities.RemoveQuotes(given.Charset).ToString());
         try
         {
             return JsonSerializer.Deserialize(json, type) ?? throw new ProblemException(400, $"the body is null: expected {example}", "body", example);
@@ -43,6 +46,27 @@ internal static class Body
         {
             var field = e.Path is { Length: > 2 } path ? path[2..] : "body";
             throw new ProblemException(400, $"{field}: {CauseOf(e, json, type)}. Expected {example}", field, example);
+        }
+    }
+
+    /// <param name="charset">That of the Content-Type, or empty.</param>
+    private static ReadOnlySpan<byte> ToUtf8(ReadOnlySpan<byte> body, string charset)
+    {
+        var declared = charset == "" ? null : StrictText.Named(charset)
+            ?? throw new ProblemException(415, $"Content-Type: unknown charset '{charset}'", "Content-Type", "utf-8");
+        var encoding = StrictText.EncodingOf(body, declared);
+        var text = body.StartsWith(encoding.Preamble) ? body[encoding.Preamble.Length..] : body;
+        // Most bodies need no copy.
+        if (encoding is UTF8Encoding && Utf8.IsValid(text)) return text;
+        try
+        {
+            return Encoding.UTF8.GetBytes(encoding.GetString(text));
+        }
+        catch (DecoderFallbackException e)
+        {
+            throw new ProblemException(
+                400, $"the body is not valid {encoding.WebName} at byte {e.Index}: send uncompressed UTF-8, or name the "
+                + "encoding, as in 'Content-Type: application/json; charset=windows-1252'", "body", "UTF-8");
         }
     }
 

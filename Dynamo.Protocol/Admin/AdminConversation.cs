@@ -6,8 +6,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Protocol;
 
 /// <summary>Asks a node for its status.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StatusRequest : IWireMessage
+internal sealed record StatusRequest : IWireMessage
 {
     public static readonly StatusRequest Instance = new();
 }
@@ -20,8 +19,7 @@ public sealed record StatusRequest : IWireMessage
 /// <param name="ClockLeadMs">How far its wall clock is ahead of the median of the nodes' clocks; negative: behind.</param>
 /// <param name="IsClockOff">By more than dynamo.clock.max-skew.</param>
 /// <param name="StoreFailure">Why its store refuses writes now; empty: it does not.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeStatus(
+internal sealed record NodeStatus(
     NodeId Node, string Version, int ProcessId, long UptimeMs, string Engine, long RingEpoch, int Members, ulong StateHash,
     ImmutableArray<NodeId> Unreachable, long Keys, long Bytes, long HintsHeld, double BackgroundShare, double ForegroundP99Ms, bool IsDraining,
     long ClockLeadMs = 0, bool IsClockOff = false, string StoreFailure = "")
@@ -37,8 +35,7 @@ public sealed record NodeStatus(
 }
 
 /// <summary>The cause of a write that came to a replica.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum WriteCause : byte
+internal enum WriteCause : byte
 {
     /// <summary>A client's write, from its coordinator.</summary>
     Put = 0,
@@ -58,19 +55,16 @@ public enum WriteCause : byte
 }
 
 /// <summary>Asks one node for all it knows about one key.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ExplainRequest(StorageKey Key) : IWireMessage;
+internal sealed record ExplainRequest(StorageKey Key) : IWireMessage;
 
 /// <param name="Name">The write's dot.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SiblingReport(string Name, bool IsTombstone, int Bytes);
+internal sealed record SiblingReport(string Name, bool IsTombstone, int Bytes);
 
 /// <param name="Clock">The writes that the node has seen of the key; empty when it holds nothing.</param>
 /// <param name="Digest">Equal on nodes that hold the same set.</param>
 /// <param name="HintsFor">Nodes for which this one keeps a hint of the key.</param>
 /// <param name="LastRepairMs">Milliseconds since the last write that was not a client's; -1: the node remembers none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeyReport(
+internal sealed record KeyReport(
     NodeId Node, string Clock, ulong Digest, ImmutableArray<SiblingReport> Siblings, ImmutableArray<NodeId> HintsFor, long LastRepairMs, WriteCause LastRepair)
     : IWireMessage
 {
@@ -85,8 +79,7 @@ public sealed record KeyReport(
 }
 
 /// <summary>Asks one node for the digests of its own keys in a range of tokens, both ends included, after a key.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ScanRequest(Token First, Token Last, StorageKey? After, int Max) : IWireMessage
+internal sealed record ScanRequest(Token First, Token Last, StorageKey? After, int Max) : IWireMessage
 {
     /// <summary>
     /// A flag in <see cref="Max"/>: digests also tell living siblings from expired and buried ones. Older nodes take it
@@ -99,20 +92,16 @@ public sealed record ScanRequest(Token First, Token Last, StorageKey? After, int
 }
 
 /// <param name="IsLast">There are no more keys in the range; true only for an empty page.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ScanPage(ImmutableArray<KeyDigest> Keys, bool IsLast) : IWireMessage;
+internal sealed record ScanPage(ImmutableArray<KeyDigest> Keys, bool IsLast) : IWireMessage;
 
 /// <summary>Sets a bucket's options, for the whole cluster.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SetBucket(string Bucket, BucketOptions Options) : IWireMessage;
+internal sealed record SetBucket(string Bucket, BucketOptions Options) : IWireMessage;
 
 /// <summary>Allows or forbids stale reads of a bucket, for the whole cluster. Needs feature level 0.7.0.</summary>
 internal sealed record SetStaleReads(string Bucket, bool IsAllowed) : IWireMessage;
 
 /// <param name="Version">The number of times the bucket was set; gossip spreads the options to all nodes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BucketSet(string Bucket, long Version) : IWireMessage;
+internal sealed record BucketSet(string Bucket, long Version) : IWireMessage;
 
 /// <summary>The node refuses an operator's request, with the reason.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AdminRefused(string Reason) : IWireMessage;
+internal sealed record AdminRefused(string Reason) : IWireMessage;

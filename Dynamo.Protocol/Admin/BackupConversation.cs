@@ -11,8 +11,7 @@ namespace Dynamo.Protocol;
 /// </summary>
 /// <param name="Id">Chosen by the asker.</param>
 /// <param name="Partitions">The snapshot is read in this many equal parts of the key space.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TakeSnapshot(ulong Id, int Partitions) : IWireMessage
+internal sealed record TakeSnapshot(ulong Id, int Partitions) : IWireMessage
 {
     /// <summary>
     /// The asker marks a backup with items; others are refused a snapshot with any. Needs feature level 0.7.0.
@@ -27,14 +26,12 @@ public sealed record TakeSnapshot(ulong Id, int Partitions) : IWireMessage
 internal sealed record TakeLinearizableSnapshot(TakeSnapshot Take) : IWireMessage;
 
 /// <summary>Asks how far a snapshot is; answered as <see cref="TakeSnapshot"/> is.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotQuery(ulong Id) : IWireMessage;
+internal sealed record SnapshotQuery(ulong Id) : IWireMessage;
 
 /// <param name="Progress">Up to 1: then it can be read.</param>
 /// <param name="Parts">All partitions that hold something, in order; empty before the end.</param>
 /// <param name="Unreadable">Damaged records and hints, which cannot be read.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotState(StoreId Store, double Progress, ImmutableArray<PartDigest> Parts, int Unreadable)
+internal sealed record SnapshotState(StoreId Store, double Progress, ImmutableArray<PartDigest> Parts, int Unreadable)
     : IWireMessage
 {
     /// <summary>Some record has a sort key.</summary>
@@ -42,36 +39,28 @@ public sealed record SnapshotState(StoreId Store, double Progress, ImmutableArra
 }
 
 /// <summary>Since 0.6.0, for a finished snapshot; answered by <see cref="SnapshotCoverage"/>, or <see cref="AdminRefused"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CoverageQuery(ulong Id) : IWireMessage;
+internal sealed record CoverageQuery(ulong Id) : IWireMessage;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotCoverage(ReplicaCoverage Coverage) : IWireMessage;
+internal sealed record SnapshotCoverage(ReplicaCoverage Coverage) : IWireMessage;
 
 /// <summary>Since 0.6.0: clears a node's record of lost partitions; answered by <see cref="LossesAccepted"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AcceptLosses : IWireMessage
+internal sealed record AcceptLosses : IWireMessage
 {
     public static readonly AcceptLosses Instance = new();
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LossesAccepted(int Partitions) : IWireMessage;
+internal sealed record LossesAccepted(int Partitions) : IWireMessage;
 
 /// <summary>Reads a partition of a snapshot; answered by <see cref="RecordsPage"/>, or <see cref="AdminRefused"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotRecordsRequest(ulong Id, int Partition, BackupPlace At) : IWireMessage;
+internal sealed record SnapshotRecordsRequest(ulong Id, int Partition, BackupPlace At) : IWireMessage;
 
 /// <summary>Reads the hints that a node keeps for another one at this moment; answered by <see cref="RecordsPage"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HintRecordsRequest(NodeId Owner, BackupPlace At) : IWireMessage;
+internal sealed record HintRecordsRequest(NodeId Owner, BackupPlace At) : IWireMessage;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecordsPage(BackupPage Page) : IWireMessage;
+internal sealed record RecordsPage(BackupPage Page) : IWireMessage;
 
 /// <summary>The snapshot is no longer needed. There is no answer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DropSnapshot(ulong Id) : IWireMessage;
+internal sealed record DropSnapshot(ulong Id) : IWireMessage;
 
 /// <summary>
 /// To a gossiper, from feature level 0.8.0 on: announces a complete backup that began so long ago. The response is the

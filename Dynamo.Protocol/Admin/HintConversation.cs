@@ -5,16 +5,13 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Protocol;
 
 /// <summary>Asks a hint buffer for the next keys of a bucket that it holds for an owner.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HintKeysRequest(NodeId Owner, string Bucket, StorageKey? After) : IWireMessage;
+internal sealed record HintKeysRequest(NodeId Owner, string Bucket, StorageKey? After) : IWireMessage;
 
 /// <param name="Context">Sealed. A delete with this context replaces the hint's values.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HintKey(StorageKey Key, ReadOnlyMemory<byte> Context);
+internal readonly record struct HintKey(StorageKey Key, ReadOnlyMemory<byte> Context);
 
 /// <param name="ScannedTo">Where the next page starts; null: this page is the last.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HintKeys(ImmutableArray<HintKey> Keys, StorageKey? ScannedTo) : IWireMessage;
+internal sealed record HintKeys(ImmutableArray<HintKey> Keys, StorageKey? ScannedTo) : IWireMessage;
 
 internal static class HintCodec
 {

@@ -7,22 +7,18 @@ namespace Dynamo.Protocol;
 /// <summary>Asks for a node's <see cref="UpkeepState"/>, after making the changes that it names.</summary>
 /// <param name="Compact">Start a full compaction, unless one runs.</param>
 /// <param name="MoveRate">The new rate of bulk moves in bytes per second; 0 keeps the rate.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record UpkeepRequest(bool Compact = false, long MoveRate = 0) : IWireMessage;
+internal sealed record UpkeepRequest(bool Compact = false, long MoveRate = 0) : IWireMessage;
 
 /// <param name="Compactions">The compactions that were requested and have ended since the node started.</param>
 /// <param name="Failure">Why the last of them failed; empty: it succeeded.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record UpkeepState(long DiskBytes, long MoveRate, bool IsCompacting, long Compactions, string Failure)
+internal sealed record UpkeepState(long DiskBytes, long MoveRate, bool IsCompacting, long Compactions, string Failure)
     : IWireMessage;
 
 /// <summary>Asks for the sizes of a node's buckets whose names follow one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BucketSizesRequest(string After) : IWireMessage;
+internal sealed record BucketSizesRequest(string After) : IWireMessage;
 
 /// <param name="Buckets">At most 1,000. Only an empty page is the last.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BucketSizesPage(ImmutableArray<BucketSize> Buckets) : IWireMessage;
+internal sealed record BucketSizesPage(ImmutableArray<BucketSize> Buckets) : IWireMessage;
 
 internal static class StoreCodec
 {

@@ -15,8 +15,7 @@ namespace Dynamo.Protocol;
 /// <param name="Id">The client's own number for the request; the reply carries it.</param>
 /// <param name="TimeoutMs">The coordinator's time limit; it answers by then, with a failure if need be.</param>
 /// <param name="IsForwarded">A node that is no replica of the key has passed the request on; it is not passed on twice.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded)
+internal abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded)
 {
     /// <summary>Its name in metrics and traces.</summary>
     public abstract string Operation { get; }
@@ -58,8 +57,7 @@ public abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides Qu
     }
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded = false)
+internal sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded = false)
     : ClientRequest(Id, Key, Quorum, TimeoutMs, IsForwarded)
 {
     public override string Operation => "get";
@@ -78,8 +76,7 @@ public sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quorum,
 /// <param name="Context">A sealed context as a get or put returned it; empty: the write has seen nothing and replaces nothing.</param>
 /// <param name="WriteId">Drawn at random by the client for each write; a resend keeps it.</param>
 /// <param name="Terms">Null for a plain put or delete.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PutRequest(
+internal sealed record PutRequest(
     long Id, StorageKey Key, ReadOnlyMemory<byte> Context, ReadOnlyMemory<byte> Value, bool IsDelete, ulong WriteId,
     QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded = false, PutTerms? Terms = null)
     : ClientRequest(Id, Key, Quorum, TimeoutMs, IsForwarded)
@@ -98,8 +95,7 @@ public sealed record PutRequest(
 /// <summary>The next keys of a bucket that begin with some bytes; answered by <see cref="ListReply"/>.</summary>
 /// <param name="Bucket">Empty: the names of buckets are wanted, each shown by one of its keys.</param>
 /// <param name="Max">The largest number of keys in the answer. A node may answer with fewer, or none, before the end.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ListRequest(long Id, ListPlace Place, string Bucket, ReadOnlyMemory<byte> Prefix, int Max, QuorumOverrides Quorum, int TimeoutMs)
+internal sealed record ListRequest(long Id, ListPlace Place, string Bucket, ReadOnlyMemory<byte> Prefix, int Max, QuorumOverrides Quorum, int TimeoutMs)
     : ClientRequest(Id, StorageKey.At(Place.After?.Token ?? Place.From), Quorum, TimeoutMs, IsForwarded: false)
 {
     public override string Operation => "list";
@@ -115,8 +111,7 @@ public sealed record ListRequest(long Id, ListPlace Place, string Bucket, ReadOn
 /// <param name="TtlMs">Milliseconds until the value expires; 0: never; null: as the bucket says.</param>
 /// <param name="Operation">An update of a data type, in place of a value.</param>
 /// <param name="IsAgain">Another node was sent this update before, and may have taken it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PutTerms(
+internal sealed record PutTerms(
     PutCondition Condition = PutCondition.None, long? TtlMs = null, DataOperation? Operation = null, bool IsAgain = false)
 {
     /// <summary>For an update of a data type, and from feature level 0.15.0 for a put with a conditional context.</summary>
@@ -131,16 +126,14 @@ public sealed record PutTerms(
 }
 
 /// <summary>The requests that gathered for one node while the last batch to it was being sent.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientBatch(ImmutableArray<ClientRequest> Requests) : IWireMessage, ICountedMessage
+internal sealed record ClientBatch(ImmutableArray<ClientRequest> Requests) : IWireMessage, ICountedMessage
 {
     internal QueuedFrame? Frame { get; set; }
 
     QueuedFrame? ICountedMessage.Frame { set => Frame = value; }
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ClientReply(long Id)
+internal abstract record ClientReply(long Id)
 {
     /// <summary>The get or listing missed its quorum, and was served because it allows that.</summary>
     public bool MayBeStale { get; init; }
@@ -153,8 +146,7 @@ public abstract record ClientReply(long Id)
 /// <param name="Context">Sealed; empty when the key was never written.</param>
 /// <param name="Answered">The number of replicas that had answered when the reply was sent.</param>
 /// <param name="HasMore">The values do not fit one message: more replies follow, each with its own values.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GetReply(long Id, ImmutableArray<ReadOnlyMemory<byte>> Values, ReadOnlyMemory<byte> Context, int Answered, bool HasMore = false) : ClientReply(Id)
+internal sealed record GetReply(long Id, ImmutableArray<ReadOnlyMemory<byte>> Values, ReadOnlyMemory<byte> Context, int Answered, bool HasMore = false) : ClientReply(Id)
 {
     /// <summary>The values of data types, one of each kind: usually none, or the only value.</summary>
     public ImmutableArray<DataView> Data { get; init; } = [];
@@ -167,8 +159,7 @@ public sealed record GetReply(long Id, ImmutableArray<ReadOnlyMemory<byte>> Valu
 }
 
 /// <param name="W">The number of nodes needed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PutReply(long Id, ReadOnlyMemory<byte> Context, int W, ImmutableArray<ReceiptLine> Took) : ClientReply(Id)
+internal sealed record PutReply(long Id, ReadOnlyMemory<byte> Context, int W, ImmutableArray<ReceiptLine> Took) : ClientReply(Id)
 {
     /// <summary>A counter's value after the update, as the coordinator knows it.</summary>
     public long? Counter { get; init; }
@@ -180,15 +171,12 @@ public sealed record PutReply(long Id, ReadOnlyMemory<byte> Context, int W, Immu
 /// <param name="By">The node that checked the condition and coordinated the put.</param>
 /// <param name="IsFirst">It is the first node of the key's preference list that it believes up, as all conditional puts need to exclude each other.</param>
 /// <param name="Answered">The number of replicas that it had asked for what the key holds.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConditionCheck(NodeId By, bool IsFirst, int Answered);
+internal sealed record ConditionCheck(NodeId By, bool IsFirst, int Answered);
 
 /// <param name="Next">Null: the listing is at its end.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ListReply(long Id, ImmutableArray<StorageKey> Keys, ListPlace? Next) : ClientReply(Id);
+internal sealed record ListReply(long Id, ImmutableArray<StorageKey> Keys, ListPlace? Next) : ClientReply(Id);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum FailureKind : byte
+internal enum FailureKind : byte
 {
     /// <summary>The request itself is wrong: an empty key, a value over the limit, an impossible quorum.</summary>
     BadRequest = 0,
@@ -217,8 +205,7 @@ public enum FailureKind : byte
 
 /// <param name="Needed">Answers needed; with <see cref="FailureKind.QuorumNotMet"/>.</param>
 /// <param name="Had">Answers received.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RequestFailed(long Id, FailureKind Kind, string Reason, int Needed = 0, int Had = 0) : ClientReply(Id)
+internal sealed record RequestFailed(long Id, FailureKind Kind, string Reason, int Needed = 0, int Had = 0) : ClientReply(Id)
 {
     /// <summary>With <see cref="FailureKind.BadRequest"/>.</summary>
     public Violation? Violation { get; init; }
@@ -247,5 +234,4 @@ public sealed record RequestFailed(long Id, FailureKind Kind, string Reason, int
 }
 
 /// <param name="StateHash">The hash of the node's cluster state: when it changes, the client asks for the directory again.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientReplies(ImmutableArray<ClientReply> Replies, ulong StateHash) : IWireMessage;
+internal sealed record ClientReplies(ImmutableArray<ClientReply> Replies, ulong StateHash) : IWireMessage;

@@ -9,8 +9,7 @@ namespace Dynamo.Protocol;
 
 /// <summary>Asks a node for the directory by which a client finds replicas.</summary>
 /// <param name="KnownHash">The asker's state hash; while it is current, the answer is <see cref="DirectoryUnchanged"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DirectoryRequest(ulong KnownHash) : IWireMessage
+internal sealed record DirectoryRequest(ulong KnownHash) : IWireMessage
 {
     /// <summary>Asks for all parts of the state. A node before 0.9.0 takes this for an outdated hash, and sends its usual parts.</summary>
     internal static readonly DirectoryRequest Whole = new(ulong.MaxValue);
@@ -23,7 +22,7 @@ public sealed record DirectoryRequest(ulong KnownHash) : IWireMessage
 internal sealed record SavedDirectoryRequest : IWireMessage;
 
 /// <param name="Limits">The node's limits, so that a client can refuse a request before sending it.</param>
-public sealed record ClusterDirectory(
+internal sealed record ClusterDirectory(
     string ClusterName, NodeId Node, ClusterState State, ulong StateHash, ImmutableArray<NodeId> Unreachable, BucketOptions Defaults, RequestLimits Limits)
     : IWireMessage
 {
@@ -32,12 +31,11 @@ public sealed record ClusterDirectory(
 }
 
 /// <param name="Unreachable">The nodes that requests should avoid: those that the node believes down, and itself while it is being drained.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DirectoryUnchanged(ImmutableArray<NodeId> Unreachable) : IWireMessage;
+internal sealed record DirectoryUnchanged(ImmutableArray<NodeId> Unreachable) : IWireMessage;
 
 /// <param name="MaxKeyBytes">From 1.</param>
 /// <param name="MaxValueBytes">From 0: an empty value is a value.</param>
-public sealed record RequestLimits(int MaxKeyBytes, int MaxValueBytes)
+internal sealed record RequestLimits(int MaxKeyBytes, int MaxValueBytes)
 {
     // A frame has at least 5 MiB, and 1 MiB more than a value.
     private const int MinPutBytes = 4 << 20;

@@ -8,8 +8,7 @@ namespace Dynamo.Protocol;
 /// Recovers fields from the texts that are sent below feature level 0.6.0. Clients of 0.5.0 match the same texts, so
 /// their wording is part of the protocol.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class LegacyTexts
+internal static partial class LegacyTexts
 {
     public const string NothingWritten = ", so nothing was written";
     public const string NotChecked = "the condition could not be checked" + NothingWritten;

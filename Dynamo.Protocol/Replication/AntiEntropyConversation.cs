@@ -3,29 +3,23 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Protocol;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PartitionRoot(int Partition, ulong Root);
+internal readonly record struct PartitionRoot(int Partition, ulong Root);
 
 /// <summary>Opens an exchange: the roots of all partitions that both nodes own in the ring of this epoch.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TreeRoots(NodeId From, long Epoch, ImmutableArray<PartitionRoot> Roots) : IWireMessage;
+internal sealed record TreeRoots(NodeId From, long Epoch, ImmutableArray<PartitionRoot> Roots) : IWireMessage;
 
 /// <param name="Partitions">Partitions whose roots differ.</param>
 /// <param name="NotCompared">Partitions whose trees the answerer is still building, or that it does not own in its ring.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TreeDifferences(ImmutableArray<int> Partitions, ImmutableArray<int> NotCompared) : IWireMessage;
+internal sealed record TreeDifferences(ImmutableArray<int> Partitions, ImmutableArray<int> NotCompared) : IWireMessage;
 
 /// <summary>Asks for the hashes below some nodes of one level of a partition's tree.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TreeNodes(int Partition, int Level, ImmutableArray<int> Indexes) : IWireMessage;
+internal sealed record TreeNodes(int Partition, int Level, ImmutableArray<int> Indexes) : IWireMessage;
 
 /// <summary>Sixteen hashes for each tree node asked for, in order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TreeHashes(ImmutableArray<ulong> Hashes) : IWireMessage;
+internal sealed record TreeHashes(ImmutableArray<ulong> Hashes) : IWireMessage;
 
 /// <summary>Asks for the keys of some leaves.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeafKeys(int Partition, ImmutableArray<int> Leaves) : IWireMessage
+internal sealed record LeafKeys(int Partition, ImmutableArray<int> Leaves) : IWireMessage
 {
     /// <summary>The <see cref="KeyDigests.CutAt"/> of the page before. Needs feature level 0.7.0.</summary>
     public StorageKey? After { get; init; }
@@ -37,20 +31,17 @@ public sealed record LeafKeys(int Partition, ImmutableArray<int> Leaves) : IWire
 /// </summary>
 internal sealed record SplitTreeRequest(int Partitions, IWireMessage Request) : IWireMessage;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyDigest(StorageKey Key, ulong Digest);
+internal readonly record struct KeyDigest(StorageKey Key, ulong Digest);
 
 /// <param name="Leaves">How many of the leaves that were asked for, from the first, these keys are of: as many as fit the message.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeyDigests(ImmutableArray<KeyDigest> Keys, int Leaves) : IWireMessage
+internal sealed record KeyDigests(ImmutableArray<KeyDigest> Keys, int Leaves) : IWireMessage
 {
     /// <summary>The last key, if not even the first leaf fits. Needs feature level 0.7.0.</summary>
     public StorageKey? CutAt { get; init; }
 }
 
 /// <summary>Asks a node what its anti-entropy does, for an operator.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ExchangeQuery : IWireMessage
+internal sealed record ExchangeQuery : IWireMessage
 {
     public static readonly ExchangeQuery Instance = new();
 }
@@ -58,5 +49,4 @@ public sealed record ExchangeQuery : IWireMessage
 /// <param name="Peer">The node that it compares with now; null: none.</param>
 /// <param name="IsBuilding">It still builds its hash trees, and compares only what it has.</param>
 /// <param name="KeysDiffering">Keys that differed in the exchanges that it opened since its start.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ExchangeReport(NodeId? Peer, bool IsBuilding, long KeysDiffering) : IWireMessage;
+internal sealed record ExchangeReport(NodeId? Peer, bool IsBuilding, long KeysDiffering) : IWireMessage;

@@ -8,8 +8,7 @@ namespace Dynamo.Protocol;
 
 /// <param name="HintFor">Read the hint kept for this node, not the replica's own record.</param>
 /// <param name="DigestOnly">Answer with the set's digest.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadItem(StorageKey Key, NodeId? HintFor, bool DigestOnly)
+internal sealed record ReadItem(StorageKey Key, NodeId? HintFor, bool DigestOnly)
 {
     /// <summary>The siblings of the set may come with empty values. Needs feature level 0.6.0.</summary>
     public bool OmitsValues { get; init; }
@@ -19,19 +18,16 @@ public sealed record ReadItem(StorageKey Key, NodeId? HintFor, bool DigestOnly)
 }
 
 /// <summary>The reads that gathered for one replica; answered by one <see cref="ReadAnswers"/>, in the same order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadBatch(ImmutableArray<ReadItem> Items) : StoreRequest;
+internal sealed record ReadBatch(ImmutableArray<ReadItem> Items) : StoreRequest;
 
 /// <param name="Set">Null for a digest read, and if the set does not fit the answer: then read it by <see cref="SliceRequest"/>.</param>
 /// <param name="IsFailed">The record cannot be read; neither set nor digest is known.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReadAnswer(VersionSet? Set, ulong Digest, bool IsFailed = false)
+internal readonly record struct ReadAnswer(VersionSet? Set, ulong Digest, bool IsFailed = false)
 {
     public static readonly ReadAnswer Failed = new(null, 0, IsFailed: true);
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadAnswers(ImmutableArray<ReadAnswer> Answers) : IWireMessage
+internal sealed record ReadAnswers(ImmutableArray<ReadAnswer> Answers) : IWireMessage
 {
     /// <summary>The replica refuses writes, and so may lack recent ones for a long time. Needs feature level 0.7.0.</summary>
     public bool RefusesWrites { get; init; }
@@ -40,18 +36,15 @@ public sealed record ReadAnswers(ImmutableArray<ReadAnswer> Answers) : IWireMess
 /// <summary>Reads one record in slices, each of which fits one message; answered by <see cref="SetSlice"/>.</summary>
 /// <param name="HintFor">As in <see cref="ReadItem"/>.</param>
 /// <param name="After">The last dot of the slice before; null: the first slice is wanted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SliceRequest(StorageKey Key, NodeId? HintFor, Dot? After) : StoreRequest;
+internal sealed record SliceRequest(StorageKey Key, NodeId? HintFor, Dot? After) : StoreRequest;
 
 /// <param name="Set">A valid set of some of the record's siblings; null: the record cannot be read.</param>
 /// <param name="Last">Its last dot; null: no slices follow.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SetSlice(VersionSet? Set, Dot? Last) : IWireMessage;
+internal sealed record SetSlice(VersionSet? Set, Dot? Last) : IWireMessage;
 
 /// <summary>A set for a replica to merge in.</summary>
 /// <param name="HintFor">Keep the set as a hint for this node; null: the receiver is a replica itself.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WriteItem(
+internal readonly record struct WriteItem(
     StorageKey Key, VersionSet Set, NodeId? HintFor, ConflictMode Conflicts, WriteCause Cause)
 {
     /// <inheritdoc cref="ClientRequest.Trace"/>
@@ -59,14 +52,12 @@ public readonly record struct WriteItem(
 }
 
 /// <summary>Sets for one replica to merge in; answered by one <see cref="WriteAnswers"/>, in the same order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WriteBatch(ImmutableArray<WriteItem> Items) : StoreRequest
+internal sealed record WriteBatch(ImmutableArray<WriteItem> Items) : StoreRequest
 {
     public int Count => Items.Length;
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum WriteOutcome : byte
+internal enum WriteOutcome : byte
 {
     Stored = 0,
 
@@ -81,12 +72,10 @@ public enum WriteOutcome : byte
 /// <param name="Item">The place in the batch.</param>
 /// <param name="StampMs">Milliseconds since 1970.</param>
 /// <param name="IsCovered">The record's clock already covered the write that it was sent.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeptWrite(int Item, long StampMs, bool IsCovered = false);
+internal readonly record struct KeptWrite(int Item, long StampMs, bool IsCovered = false);
 
 /// <param name="Kept">Items that were merged in and did not win; usually none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WriteAnswers(ImmutableArray<WriteOutcome> Outcomes, ImmutableArray<KeptWrite> Kept) : IWireMessage
+internal sealed record WriteAnswers(ImmutableArray<WriteOutcome> Outcomes, ImmutableArray<KeptWrite> Kept) : IWireMessage
 {
     public WriteAnswers(ImmutableArray<WriteOutcome> outcomes)
         : this(outcomes, [])
@@ -109,8 +98,7 @@ public sealed record WriteAnswers(ImmutableArray<WriteOutcome> Outcomes, Immutab
 /// <param name="After">The last key of the page before; null: the first page is wanted.</param>
 /// <param name="Bucket">Empty: one key of each bucket in the page is wanted.</param>
 /// <param name="Prefix">The first bytes of the keys wanted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeysRequest(Token First, Token Last, StorageKey? After, string Bucket, ReadOnlyMemory<byte> Prefix,
+internal sealed record KeysRequest(Token First, Token Last, StorageKey? After, string Bucket, ReadOnlyMemory<byte> Prefix,
     int Max) : StoreRequest
 {
     /// <inheritdoc cref="ListRequest.SpansBuckets"/>
@@ -120,32 +108,26 @@ public sealed record KeysRequest(Token First, Token Last, StorageKey? After, str
     public bool AllowsStale { get; init; }
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeysPage(ReplicaPage Page) : IReplicaPage
+internal sealed record KeysPage(ReplicaPage Page) : IReplicaPage
 {
     /// <inheritdoc cref="ReadAnswers.RefusesWrites"/>
     public bool RefusesWrites { get; init; }
 }
 
 /// <summary>Asks one node for the state of some keys.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeyStatesRequest(ImmutableArray<StorageKey> Keys) : IWireMessage
+internal sealed record KeyStatesRequest(ImmutableArray<StorageKey> Keys) : IWireMessage
 {
     /// <summary>Set by a reaper that does not ask every member. Needs feature level 0.8.0.</summary>
     internal Core.Tombstones.VouchBasis? Basis { get; init; }
 }
 
 /// <param name="IsVetoed">The node keeps a hint of the key for another node, or must keep its tombstone for now.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyState(ulong Digest, bool IsVetoed);
+internal readonly record struct KeyState(ulong Digest, bool IsVetoed);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeyStates(ImmutableArray<KeyState> States) : IWireMessage;
+internal sealed record KeyStates(ImmutableArray<KeyState> States) : IWireMessage;
 
 /// <summary>A key with the set that a replica holds, or held.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeySet(StorageKey Key, VersionSet Set);
+internal sealed record KeySet(StorageKey Key, VersionSet Set);
 
 /// <summary>Tombstones that all primaries hold; each drops those that it still holds unchanged. Answered by one <see cref="WriteAnswers"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReapBatch(ImmutableArray<KeySet> Items) : IWireMessage;
+internal sealed record ReapBatch(ImmutableArray<KeySet> Items) : IWireMessage;

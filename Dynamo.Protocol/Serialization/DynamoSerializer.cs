@@ -7,8 +7,7 @@ using Dynamo.Remoting;
 namespace Dynamo.Protocol;
 
 /// <summary>The serializer of all the product's messages, by the table in <see cref="CodecRegistry"/>. Incoming bytes name no type and are not trusted.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DynamoSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system), IDirectSerializer
+internal sealed class DynamoSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system), IDirectSerializer
 {
     /// <summary>Part of the wire contract: never changed.</summary>
     public const int SerializerId = 4607;

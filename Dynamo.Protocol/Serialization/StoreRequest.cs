@@ -3,8 +3,7 @@ using Dynamo.Core.Tombstones;
 namespace Dynamo.Protocol;
 
 /// <summary>A request that carries records to a store, or fetches them from it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record StoreRequest : IWireMessage
+internal abstract record StoreRequest : IWireMessage
 {
     /// <summary>That of the sender's store. Null: the sender is no node, or is below feature level 0.8.0.</summary>
     internal RollStamp? Stamp { get; init; }

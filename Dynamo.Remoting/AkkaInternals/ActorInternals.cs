@@ -3,22 +3,18 @@ using Akka.Actor;
 namespace Dynamo.Remoting;
 
 /// <summary>Actor operations that Akka.NET offers only through types that it marks as internal.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ActorInternals
+internal static class ActorInternals
 {
     /// <summary>Whether more messages wait in the actor's mailbox.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public static bool HasMessages(this IActorContext context) => ((ActorCell)context).HasMessages;
 
     /// <summary>The number of messages in the actor's mailbox.</summary>
     internal static int MessagesWaiting(this IActorContext context) => ((ActorCell)context).NumberOfMessages;
 
     /// <summary>Whether messages reach the actor without serialization.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public static bool IsLocal(this IActorRef actor) => actor is IActorRefScope { IsLocal: true };
 
     /// <summary>Whether the reference is that of a local actor, running or stopped, and not just a path.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public static bool HasMailbox(this IActorRef actor) => actor is ActorRefWithCell;
 
     /// <summary>The local actor system that created the reference, also for a reference to a remote actor.</summary>

@@ -9,8 +9,7 @@ namespace Dynamo.Remoting;
 /// Akka.Remote's actor ref provider, with references that write straight to a <see cref="SocketTransport"/> connection.
 /// Select it with <c>akka.actor.provider = "Dynamo.Remoting.DirectRefProvider, Dynamo.Remoting"</c>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class DirectRefProvider(string systemName, Settings settings, EventStream eventStream)
+internal class DirectRefProvider(string systemName, Settings settings, EventStream eventStream)
     : RemoteActorRefProvider(systemName, settings, eventStream)
 {
     private readonly ConcurrentDictionary<Address, IDirectConnection> _connections = new();

@@ -9,8 +9,7 @@ namespace Dynamo.Remoting;
 /// Connection management on either transport. DotNetty reports success for management commands that it ignores, so it
 /// is sent none.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TransportCommands
+internal static class TransportCommands
 {
     private const string Tcp = "akka.remote.dot-netty.tcp";
 

@@ -6,8 +6,7 @@ namespace Dynamo.Remoting;
 /// Lets Linux schedule the process for throughput (SCHED_BATCH): a thread that a message wakes waits for its turn instead of interrupting the one that runs. When all
 /// processors are busy it then finds more messages at once, and each costs less. An idle processor takes it at once, as before.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class BatchScheduling
+internal static partial class BatchScheduling
 {
     private const int CallingThread = 0;
     private const int Batch = 3;

@@ -7,8 +7,7 @@ namespace Dynamo.Remoting;
 /// to connections: all of it runs here, one item after the other, on the thread that received. Waking a thread costs more than a turn, and all that several
 /// turns write to one connection goes out in one send.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Burst
+internal sealed class Burst
 {
     // Long enough to be worth its start, and short enough not to keep other work of the pool waiting.
     private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(10);

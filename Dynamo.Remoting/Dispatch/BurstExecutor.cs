@@ -9,8 +9,7 @@ namespace Dynamo.Remoting;
 /// Dynamo.Remoting"</c>. For actors that never block. <c>burst-executor.max-threads</c> bounds the threads; 0 is half of the processors.
 /// <c>burst-executor.backlog</c> is the number of waiting turns per running thread from which another thread joins.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BurstExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
+internal sealed class BurstExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
 {
     public override ExecutorService Produce(string id)
     {

@@ -7,8 +7,7 @@ namespace Dynamo.Remoting;
 /// Makes the executor of a dispatcher with threads of its own: <c>executor = "Dynamo.Remoting.ThreadsExecutorConfigurator, Dynamo.Remoting"</c>. For actors that
 /// block, or that must never wait for others. <c>threads</c> is their number, 1 by default.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ThreadsExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
+internal sealed class ThreadsExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
 {
     public override ExecutorService Produce(string id) => new ThreadsExecutor(id, Math.Max(1, Config.GetInt("threads", 1)));
 }

@@ -4,8 +4,7 @@ namespace Dynamo.Remoting;
 /// An Akka.NET serializer whose messages take the shorter way between systems (<see cref="DirectRef"/>, <see cref="DirectDelivery"/>). They may come from anyone, and name no actors: the checks
 /// and the address that Akka.Remote has for those are not there.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IDirectSerializer
+internal interface IDirectSerializer
 {
     /// <summary>The serializer's number on the wire.</summary>
     int Identifier { get; }
@@ -28,8 +27,7 @@ public interface IDirectSerializer
 /// <summary>The bytes of a message.</summary>
 /// <param name="written">All but what is apart.</param>
 /// <param name="apart">Long values, which belong at these places between the written bytes. They are sent from where they are, and never change.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct DirectBytes(ReadOnlySpan<byte> written, IReadOnlyList<(int At, ReadOnlyMemory<byte> Bytes)> apart)
+internal readonly ref struct DirectBytes(ReadOnlySpan<byte> written, IReadOnlyList<(int At, ReadOnlyMemory<byte> Bytes)> apart)
 {
     public ReadOnlySpan<byte> Written { get; } = written;
 

@@ -9,8 +9,7 @@ namespace Dynamo.Remoting;
 /// Peers that are reachable only at another address than they advertise, such as a container's published port. The
 /// socket transport dials the forwarded address; Akka.Remote still knows the peer by the advertised one.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PortForwards
+internal sealed class PortForwards
 {
     private static readonly ConditionalWeakTable<ActorSystem, PortForwards> BySystem = [];
     private static readonly TimeSpan DirectTimeout = TimeSpan.FromMilliseconds(500);

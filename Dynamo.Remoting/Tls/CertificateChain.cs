@@ -5,8 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Dynamo.Remoting;
 
 /// <summary>A certificate with the intermediates that a TLS handshake sends along.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CertificateChain
+internal static class CertificateChain
 {
     private const byte SequenceTag = 0x30;
     private const int WrongPassword = unchecked((int)0x80070056);

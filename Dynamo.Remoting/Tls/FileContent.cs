@@ -1,8 +1,7 @@
 namespace Dynamo.Remoting;
 
 /// <summary>The bytes of a file at one moment.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FileContent(string Path, byte[] Bytes)
+internal sealed record FileContent(string Path, byte[] Bytes)
 {
     /// <summary>Decodes UTF-8, or the encoding that a byte order mark names.</summary>
     public string ToText()

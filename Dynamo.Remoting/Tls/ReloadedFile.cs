@@ -4,8 +4,7 @@ namespace Dynamo.Remoting;
 /// A parsed file that is reloaded when its content changes, checked at most once a second. Timestamps are ignored:
 /// they miss a swapped symlink and a copy that preserves them. If a reload fails or hangs, the previous value stays.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReloadedFile<T>
+internal sealed class ReloadedFile<T>
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private readonly string _path;

@@ -8,8 +8,7 @@ namespace Dynamo.Remoting;
 /// </summary>
 /// <param name="address">The address to dial.</param>
 /// <param name="answer">Called once, on any thread, within <c>connection-timeout</c> twice.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DialCheck(Address address, Action<bool> answer)
+internal sealed class DialCheck(Address address, Action<bool> answer)
 {
     public Address Address => address;
 

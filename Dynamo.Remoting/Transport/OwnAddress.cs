@@ -10,8 +10,7 @@ namespace Dynamo.Remoting;
 /// Asks an actor system behind a host name and port for its own address. Akka.Remote knows a system by the address that it advertises, and drops what is sent
 /// to another, even if both lead to the same socket. Both sides of a handshake name themselves: this is the first half of one.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class OwnAddress
+internal static class OwnAddress
 {
     private const int MaxAnswer = 64 << 10;
 

@@ -13,8 +13,7 @@ namespace Dynamo.Remoting;
 /// <c>akka.remote.dot-netty.tcp.transport-class = "Dynamo.Remoting.SocketTransport, Dynamo.Remoting"</c>, reads the same settings and uses the same frames,
 /// so that nodes with either can talk.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SocketTransport : Transport
+internal sealed class SocketTransport : Transport
 {
     private readonly SocketTransportSettings _settings;
     private readonly DirectDelivery? _direct;

@@ -7,8 +7,7 @@ namespace Dynamo.Remoting;
 /// <param name="answer">
 /// Called once, with the name (CN) of the certificate that it has shown, or "anyone", and the address of its socket: "ops at 10.0.0.5". Null: it has no connection.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WhoIs(Address address, Action<string?> answer)
+internal sealed class WhoIs(Address address, Action<string?> answer)
 {
     public Address Address => address;
 

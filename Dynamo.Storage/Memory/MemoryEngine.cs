@@ -4,8 +4,7 @@ using Dynamo.Storage.Store;
 namespace Dynamo.Storage.Memory;
 
 /// <summary>A store that lasts as long as its process. Writes complete on the caller's thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryEngine(StoreId store) : ReplicaStore(
+internal sealed class MemoryEngine(StoreId store) : ReplicaStore(
     new MemoryBackend(),
     new StoreOptions("memory", new StoreOwner("", ""), () => store),
     writer => new InlineDriver(writer));

@@ -13,8 +13,7 @@ namespace Dynamo.Storage.Store;
 /// A node's store, on any back end. Reads run on the caller's thread, and writes go through one writer. The
 /// <see cref="Preloader"/> waits for the disk on behalf of both.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class ReplicaStore : IStorageEngine
+internal class ReplicaStore : IStorageEngine
 {
     private readonly IBackend _backend;
     private readonly StoreOptions _options;

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Dynamo.Bench.Compare;
 
 namespace Dynamo.Bench;
 
@@ -14,7 +13,7 @@ internal sealed class Choices<T>(string name, IReadOnlyList<T> all, Func<T, stri
 
     /// <exception cref="UsageException">A name is unknown.</exception>
     public IReadOnlyList<T> Of(ParseResult parsed) =>
-        (parsed.GetValue(Option) ?? usual) is { } names ? CompareCommand.List(name, names, Find) : all;
+        (parsed.GetValue(Option) ?? usual) is { } names ? BenchOptions.List(name, names, Find) : all;
 
     private T Find(string wanted)
     {

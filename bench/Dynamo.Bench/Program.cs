@@ -1,8 +1,5 @@
 using System.CommandLine;
 using Dynamo.Bench;
-using Dynamo.Bench.Access;
-using Dynamo.Bench.Codec;
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Disk;
 using Dynamo.Bench.Feed;
 using Dynamo.Bench.Large;
@@ -17,14 +14,13 @@ using Dynamo.Remoting;
 // All systems inherit what the product's programs choose for themselves.
 BatchScheduling.Enable();
 
-var root = new RootCommand("Measures the product beside other stores, bare RocksDB, and other builds of itself.")
+var root = new RootCommand("Measures the product beside other stores and other builds of itself.")
 {
-    LargeCommand.Create(), CompareCommand.Create(), TailCommand.Create(), TailCommand.CreateChildCommand(),
-    DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(), AccessCommand.Create(),
-    CodecCommand.Create(), RegistersCommand.Create(), WarmUpCommand.Create(), RivalsCommand.Create(),
-    PaperCommand.Create(),
+    LargeCommand.Create(), TailCommand.Create(), TailCommand.CreateChildCommand(),
+    DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(),
+    RegistersCommand.Create(), WarmUpCommand.Create(), RivalsCommand.Create(),
+    PaperCommand.Create(), NodeCommand.Create(),
 };
-foreach (var part in ChildCommands.Create()) root.Add(part);
 
 var parsed = root.Parse(args);
 if (parsed.Errors.Count > 0)

@@ -17,12 +17,12 @@ public sealed class Period(string name, double start)
 
 /// <summary>The store of a node that was removed without handoff.</summary>
 /// <param name="Keys">All that it has ever held. It may take further writes until the removal ends.</param>
-public sealed record RemovedStore(Period Removal, Site? Site, ICollection<StorageKey> Keys);
+internal sealed record RemovedStore(Period Removal, Site? Site, ICollection<StorageKey> Keys);
 
 /// <summary>A store that has lost writes.</summary>
 /// <param name="UntilHintsAreDelivered">From the loss until no node has a hint.</param>
 /// <param name="Keys">All that it has ever held.</param>
-public sealed record LostStore(Period UntilHintsAreDelivered, Site? Site, ICollection<StorageKey> Keys);
+internal sealed record LostStore(Period UntilHintsAreDelivered, Site? Site, ICollection<StorageKey> Keys);
 
 /// <summary>The operations and faults of one run, and the facts about its cluster that the promises depend on.</summary>
 /// <param name="buckets">The options at the start.</param>
@@ -66,9 +66,9 @@ public sealed class History(IReadOnlyDictionary<string, BucketOptions> buckets, 
     /// <summary>The times at which a replica may have lost writes. It takes part in write quorums while it refills.</summary>
     public List<double> Losses { get; } = [];
 
-    public List<RemovedStore> RemovedStores { get; } = [];
+    internal List<RemovedStore> RemovedStores { get; } = [];
 
-    public List<LostStore> LostStores { get; } = [];
+    internal List<LostStore> LostStores { get; } = [];
 
     public IEnumerable<Key> Keys => _operations.Select(o => o.Key).Where(key => key.Name != "").Distinct();
 
@@ -112,7 +112,7 @@ public sealed class History(IReadOnlyDictionary<string, BucketOptions> buckets, 
     }
 
     /// <param name="stores">The <see cref="RemovedStore.Keys"/> of each node that is removed.</param>
-    public Period BeginRemoval(Site? site, IEnumerable<ICollection<StorageKey>> stores)
+    internal Period BeginRemoval(Site? site, IEnumerable<ICollection<StorageKey>> stores)
     {
         var period = Begin(Removal);
         RemovedStores.AddRange(stores.Select(keys => new RemovedStore(period, site, keys)));

@@ -107,7 +107,7 @@ public sealed class IndexUser(Workload workload, DynamoClient client, Random ran
     }
 
     private static DynamoBucket<Tagged> BucketOf(DynamoClient client, string name = Bucket) =>
-        client.Bucket(name, DynamoCodec.WebJson<Tagged>(), ConflictResolver.LastWriter((Tagged value) => value.Write));
+        client.Bucket(name, DynamoCodec.Document<Tagged>(), ConflictResolver.LastWriter((Tagged value) => value.Write));
 
     private static DynamoIndex<Tagged> IndexOf(DynamoClient client) =>
         BucketOf(client).Index(

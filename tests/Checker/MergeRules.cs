@@ -9,7 +9,7 @@ namespace Dynamo.Tests.Checker;
 /// <param name="earlier">The key's record in the first backup.</param>
 /// <param name="later">Its record in the merged backup or salvage.</param>
 /// <param name="horizonMs">Values that expire before this time are not compared.</param>
-public sealed class MergeRules(VersionSet earlier, VersionSet later, long horizonMs)
+internal sealed class MergeRules(VersionSet earlier, VersionSet later, long horizonMs)
 {
     /// <summary>The later backup has a value that the earlier one has not seen.</summary>
     public bool HasNewValue => ValuesOf(later).Any(dot => !earlier.Clock.Covers(dot));

@@ -28,10 +28,10 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
     public Func<bool> MayHaveLostMajority { get; init; } = () => false;
 
     /// <summary>Narrows <see cref="MayHaveLostMajority"/> to one key.</summary>
-    public Func<StorageKey, bool> IsInLostPartition { get; init; } = _ => true;
+    internal Func<StorageKey, bool> IsInLostPartition { get; init; } = _ => true;
 
     /// <summary>Why a majority of the key's primaries does not hold a state; null: it does, or nobody can tell.</summary>
-    public Func<DynamoKey, CausalContext, string?> WhyNotHeld { get; init; } = (_, _) => null;
+    internal Func<DynamoKey, CausalContext, string?> WhyNotHeld { get; init; } = (_, _) => null;
 
     /// <summary>Orders to turn the feed off that have not expired a cursor yet. Each may arrive at any later time.</summary>
     public int OffOrders { get; set; }

@@ -69,7 +69,7 @@ public sealed record Key(string Bucket, string Name, KeyKind Kind = KeyKind.Sibl
 
     public DynamoKey ForClient => new(Collection, Bucket) { Sort = Sort is null ? default(DynamoSortKey?) : Sort };
 
-    public StorageKey Stored => StorageKey.Of(Bucket, Encoding.UTF8.GetBytes(Collection), Encoding.UTF8.GetBytes(Sort ?? ""));
+    internal StorageKey Stored => StorageKey.Of(Bucket, Encoding.UTF8.GetBytes(Collection), Encoding.UTF8.GetBytes(Sort ?? ""));
 
     public static string NameOf(DynamoKey key) =>
         Encoding.UTF8.GetString(key.Bytes.Span) + (key.Sort is { } sort ? $"/{sort}" : "");

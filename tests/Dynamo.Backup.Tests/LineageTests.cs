@@ -18,7 +18,7 @@ public sealed class LineageTests
     [InlineData(true, FeatureLevel.V080, 5, FeatureLevel.V080, "0")]
     [InlineData(false, FeatureLevel.V080, 5, FeatureLevel.V090, "7")]
     [InlineData(true, null, 0, FeatureLevel.V090, "7")] // A lone founder has dropped its header.
-    public void Merges_and_upgrades_are_recorded(bool hadRing, FeatureLevel? from, long id, FeatureLevel to, string owned)
+    internal void Merges_and_upgrades_are_recorded(bool hadRing, FeatureLevel? from, long id, FeatureLevel to, string owned)
     {
         var founded = ClusterState.Empty.With(RingVersion.Founding(HashRing.Founding([Given.N1], 8, 1)));
         var former = (hadRing ? founded : ClusterState.Empty).With(new ClusterHeader(from, id));

@@ -168,7 +168,7 @@ public sealed class SalvageTests : IDisposable
     /// <param name="savedState">Null: one in which the last write wins in the bucket logs.</param>
     private async Task FillAsync(byte[]? savedState = null)
     {
-        var settings = new StorageSettings("sqlite", new(_data.Path, SyncsCommits: false, 100, 1 << 20, 0, 100, 1 << 20));
+        var settings = new StorageSettings("sqlite", new(_data.Path, SyncsCommits: false, 100, 1 << 20, 100, 1 << 20));
         using var store = StorageEngines.Open(settings, "dynamo", N3);
         await store.WriteAsync(
         [

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Text;
 using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Input;
+using Dynamo.Core.Wire;
 
 namespace Dynamo.Cli.Tests;
 
@@ -19,7 +20,7 @@ public sealed partial class ImportFileTests
     [InlineData("sep=|\nid|name\n007|Zoë\n8|a,b\n")]
     [InlineData("Customers, by id\n;;\n id ;name;\n007;Zoë;\n8;a,b;\n")]
     [InlineData("id\n;id;name\n;007;Zoë\n;8;a,b\n")]
-    [InlineData("\n {\"id\":\"007\",\"name\":\"Zoë\"}\r\n\r\n\uFEFF{\"id\":\"8\",\"name\":\"a,b\"}")]
+    [InlineData("\n {\"id\":\"007\",\"name\":\"Zoë\"}\r\n\r\n{\"id\":\"8\",\"name\":\"a,b\"}")]
     [InlineData("[{\"id\":\"007\",\"name\":\"Zoë\"},{\"id\":\"8\",\"name\":\"a,b\"}]")]
     [InlineData("\n[\r\n {\"id\":\"007\",\"name\":\"Zoë\"},\r\n {\"id\":\"8\",\"name\":\"a,b\"}\r\n]\r\n")]
     public void Layouts_and_encodings_give_the_same_records(string text)
@@ -27,7 +28,8 @@ public sealed partial class ImportFileTests
         foreach (var encoding in (Encoding[])[Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode])
         {
             byte[] marked = [.. encoding.Preamble, .. encoding.GetBytes(text)];
-            Assert.All([encoding.GetBytes(text), marked, Gzip(marked)], file => Assert.Equal(Clean, Read(file, ById)));
+            Assert.All([marked, Gzip(marked)], file => Assert.Equal(Clean, Read(file, ById)));
+            Assert.Equal(Clean, Read(encoding.GetBytes(text), ById, encoding));
         }
     }
 
@@ -35,13 +37,36 @@ public sealed partial class ImportFileTests
     public void A_space_can_be_the_delimiter() =>
         Assert.Equal(Clean, Read([.. "id name\n007 Zoë\n8 a,b"u8], ById with { Delimiter = " " }));
 
-    [Fact]
-    public void A_legacy_encoding_is_never_guessed()
+    [Theory]
+    [InlineData("windows-1252", "id,name\n007,Zoë")]
+    [InlineData("windows-1252", "Número;id\n1;007")]
+    [InlineData("windows-1252", "[{\"name\":\"Zoë\",\"id\":\"007\"}]")]
+    [InlineData("shift_jis", "店番号,id\n1,007")]
+    [InlineData("utf-16", "id,name\n007,Ada")]
+    [InlineData("utf-16BE", "{\"id\":\"007\"}")]
+    public void An_encoding_without_a_mark_must_be_named(string name, string text)
     {
-        var file = Encoding.Latin1.GetBytes("id,name\n007,Zoë\n8,\"a,b\"");
-        Assert.StartsWith("2: not valid utf-8", Read(file, ById)[0]);
-        Assert.Equal(Clean, Read(file, ById, TextInput.EncodingNamed("windows-1252")));
+        var encoding = StrictText.Named(name)!;
+        var file = encoding.GetBytes(text);
+
+        AssertInvalidText(file);
+        Assert.StartsWith("007=", Assert.Single(Read(file, ById, encoding)));
     }
+
+    [Fact]
+    public void Invalid_bytes_end_the_file_wherever_they_are()
+    {
+        var rows = "id,name\n" + string.Concat(Enumerable.Repeat("007,Zoë\n", 100_000));
+
+        AssertInvalidText([.. Encoding.UTF8.GetBytes(rows), .. "8,"u8, 0xFF]);
+        AssertInvalidText([.. Encoding.UTF8.Preamble, .. "id\n8"u8, 0xC3]);
+        AssertInvalidText([.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes("id\n8"), 0x00, 0xD8, 0x41, 0x00]);
+        AssertInvalidText([.. "PK"u8, 3, 4, 20, 0, 6, 0]);
+    }
+
+    [Fact]
+    public void A_mark_wins_over_the_named_encoding() => Assert.Equal(
+        Clean, Read([.. Encoding.UTF8.Preamble, .. "id,name\n007,Zoë\n8,\"a,b\""u8], ById, Encoding.Latin1));
 
     [Theory]
     [InlineData("ID,v\n1,'=x \n", "1='=x ")]
@@ -90,7 +115,6 @@ public sealed partial class ImportFileTests
     [InlineData("code\nid\nil", "id", "no column 'id'")]
     [InlineData("no,tags\n1,a|id|b\n2,c|d|e", "id", "no column 'id'; line 1 has: no, tags")]
     [InlineData("Printed,today\nid,name\n1,a", "id", "pass --header-line 2")]
-    [InlineData("PK\u0003\u0004", "id", "workbook")]
     [InlineData("no;name\n1;a", "id", "there is no column 'id'; line 1 has: no, name")]
     [InlineData("id,a,a\n1,2,3", "id", "the column 'a' twice")]
     [InlineData("{\"id\":1}", null, "name the key field with --key")]
@@ -140,6 +164,10 @@ public sealed partial class ImportFileTests
         Assert.EndsWith(advice, refusal.Message);
         Assert.InRange(input.Progress!.Value, 0, 0.8);
     }
+
+    private static void AssertInvalidText(byte[] file) => Assert.Contains(
+        "save the file as CSV in UTF-8, or name its encoding",
+        Assert.Throws<InvalidDataException>(() => Read(file, ById)).Message);
 
     private static string[] Read(string text, FileLayout layout) => Read(Encoding.UTF8.GetBytes(text), layout);
 

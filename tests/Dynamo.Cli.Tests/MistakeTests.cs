@@ -6,22 +6,10 @@ namespace Dynamo.Cli.Tests;
 public sealed class MistakeTests
 {
     [Theory]
-    [InlineData("gte k", "'get'")]
-    [InlineData("GET k", "'get'")]
-    [InlineData("del k", "'delete' or 'delete-items'")]
-    [InlineData("imprt f", "'import'")]
-    [InlineData("admin stauts", "'status'")]
-    [InlineData("status", "'admin status'")]
-    [InlineData("counter inc k", "'incr'")]
-    [InlineData("admin drop b", "'drop-bucket' or 'drop-index'")]
-    public void A_misspelt_command_gets_a_suggestion(string line, string suggestion) =>
-        Assert.Contains($"is not a command: did you mean {suggestion}?", MistakeIn(line), StringComparison.Ordinal);
-
-    [Theory]
     [InlineData("frob")]
     [InlineData("x")]
     [InlineData("''")]
-    public void A_word_that_resembles_no_command_gets_only_the_list(string line) =>
+    public void A_word_that_is_no_command_gets_the_list(string line) =>
         Assert.Contains("is not a command: expected one of up, down,", MistakeIn(line), StringComparison.Ordinal);
 
     [Theory]

@@ -39,7 +39,7 @@ public abstract class ClientTest : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pe
 
     protected Dictionary<NodeId, TestProbe> Coordinators { get; } = [];
 
-    protected ClusterState State { get; set; }
+    private protected ClusterState State { get; set; }
 
     /// <summary>The nodes in the order of the preference list of the key "cart".</summary>
     protected NodeId[] Walk { get; }
@@ -84,9 +84,9 @@ public abstract class ClientTest : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pe
     protected IActorRef DirectoryOf(NodeId node) => Sys.ActorOf(Props.Create(() => new Directory(node, State)));
 
     /// <summary>A key whose preference list begins with the node.</summary>
-    protected StorageKey KeyOf(NodeId first) => Given.KeyWhere(k => WalkOf(k)[0] == first);
+    private protected StorageKey KeyOf(NodeId first) => Given.KeyWhere(k => WalkOf(k)[0] == first);
 
-    protected NodeId[] WalkOf(StorageKey key) => [.. State.Ring.Serving.Walk(State.Ring.Serving.PartitionOf(key.Token))];
+    private protected NodeId[] WalkOf(StorageKey key) => [.. State.Ring.Serving.Walk(State.Ring.Serving.PartitionOf(key.Token))];
 
     protected DynamoClientOptions OptionsOfContact()
     {

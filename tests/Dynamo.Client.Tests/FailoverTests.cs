@@ -127,7 +127,7 @@ public sealed class FailoverTests(Peers peers) : ClientTest(peers)
     [Theory]
     [InlineData(FailureKind.ConditionFailed, "the key has a value", "the key has a value")]
     [InlineData(FailureKind.QuorumNotMet, $"{LegacyTexts.NotChecked}: 1 of the 2 needed answered", "the condition could not be checked: 1 of the 2 needed answered")]
-    public async Task When_a_resent_conditional_put_is_refused_the_first_copy_may_have_been_carried_out(FailureKind kind, string reason, string shown)
+    internal async Task When_a_resent_conditional_put_is_refused_the_first_copy_may_have_been_carried_out(FailureKind kind, string reason, string shown)
     {
         await using var dynamo = await ConnectAsync(o => o with { AttemptTimeout = TimeSpan.FromMilliseconds(100), ResendsPuts = true });
         var put = dynamo.PutIfAbsentAsync("cart", "apple"u8.ToArray());

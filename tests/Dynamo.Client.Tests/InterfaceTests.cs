@@ -60,13 +60,13 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task A_decorator_written_for_0_11_0_keeps_working_and_names_the_member_that_a_lookup_needs()
+    public async Task An_injected_decorator_serves_buckets_and_health_checks()
     {
         await node.Cluster.DeclareIndexAsync("old", "city", new("city"));
         await node.Client.DeclaredIndex("old", "city").FindPageAsync(Oslo);
         var services = new ServiceCollection().AddLogging()
             .AddSingleton(_ => DynamoClient.Create(node.Cluster.ClientOptions))
-            .AddSingleton<IDynamoClient>(provider => new Decorator0110(provider.GetRequiredService<DynamoClient>()))
+            .AddSingleton<IDynamoClient>(provider => new ForwardingClient(provider.GetRequiredService<DynamoClient>()))
             .AddDynamoBucket("old", DynamoCodec.Text);
         services.AddHealthChecks().AddDynamo().AddDynamoDeclaredIndex("old", "city");
         await using var provider = services.BuildServiceProvider();
@@ -77,9 +77,6 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
             FailureCodes.NotLinearizable, (await old.RequireLinearizable().TryOverwriteAsync("k", "w")).Error?.Code);
         Assert.NotEqual(HealthStatus.Unhealthy,
             (await provider.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status);
-        var lookup = await Assert.ThrowsAsync<NotSupportedException>(
-            () => old.DeclaredIndex("city").FindPageAsync("Oslo"));
-        Assert.Equal("Decorator0110 does not implement FindPageAsync", lookup.Message);
     }
 
     [Fact]
@@ -218,7 +215,7 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
             writer.WritePropertyName(value.Name);
     }
 
-    private sealed class Decorator(DynamoClient client) : Decorator0110(client), IDynamoClient
+    private sealed class Decorator(DynamoClient client) : ForwardingClient(client), IDynamoClient
     {
         private IDynamoClient Inner => client;
 
@@ -230,8 +227,5 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
             var (items, next, declaration) = await Inner.FindPageAsync(bucket, index, rebuilt, token, cancellation);
             return new([.. items.Select(item => new DynamoItem(item.Key, item.Result))], next, declaration);
         }
-
-        Task<IndexStatus> IDynamoClient.IndexStatusAsync(string bucket, string index, CancellationToken cancellation) =>
-            Inner.IndexStatusAsync(bucket, index, cancellation);
     }
 }

@@ -25,7 +25,7 @@ public sealed partial class OverwriteTests
     [InlineData(FeatureLevel.V0130, 5000, 4000, false)]
     [InlineData(FeatureLevel.V0130, 5000, 6000, true)]
     [InlineData(FeatureLevel.V0130, 5000, 0, true)]
-    public async Task A_node_of_the_previous_release_is_told_to_keep_an_expiry_that_it_would_remove_or_shorten(
+    internal async Task A_node_of_the_previous_release_is_told_to_keep_an_expiry_that_it_would_remove_or_shorten(
         FeatureLevel level, long bucketTtlMs, int? readTtlMs, bool isKept)
     {
         var options = BucketOptions.Default with { TtlMs = bucketTtlMs };

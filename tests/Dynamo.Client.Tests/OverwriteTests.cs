@@ -36,7 +36,7 @@ public sealed partial class OverwriteTests(Peers peers) : ClientTest(peers)
     [Theory]
     [InlineData(FeatureLevel.V050, false)]
     [InlineData(FeatureLevel.V060, true)]
-    public async Task An_overwrite_reads_only_the_context_if_all_nodes_can_serve_that(FeatureLevel level, bool isContextOnly)
+    internal async Task An_overwrite_reads_only_the_context_if_all_nodes_can_serve_that(FeatureLevel level, bool isContextOnly)
     {
         State = State.With(new ClusterHeader(level));
         foreach (var node in Walk) Play(node, NodePaths.Gossiper, DirectoryOf(node));

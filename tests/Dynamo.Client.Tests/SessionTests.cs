@@ -171,7 +171,7 @@ public sealed class SessionTests(Peers peers) : ClientTest(peers)
     }
 
     private sealed class ScriptedGets(IDynamoClient inner, Task<GetResult>[] results)
-        : Decorator0110(inner), IDynamoClient
+        : ForwardingClient(inner), IDynamoClient
     {
         public ConcurrentQueue<(RequestSettings? Settings, CancellationToken Cancellation)> Calls { get; } = [];
 

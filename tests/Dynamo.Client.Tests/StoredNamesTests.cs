@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Dynamo.Client.Tests.Codecs;
 using Dynamo.Client.Typed;
 
 namespace Dynamo.Client.Tests;
@@ -22,9 +23,8 @@ public sealed class StoredNamesTests
     [InlineData("Secret", "Secret")]
     [InlineData("Other", "Other")]
     [InlineData("Home.Unknown", "Home.Unknown")]
-    public void A_path_changes_only_if_it_differs_in_case_from_a_written_member(string path, string stored) => Assert.All(
-        [DynamoCodec.Document<Person>(), DynamoCodec.WebJson<Person>()],
-        codec => Assert.Equal(stored, StoredNames.Of(codec)!.Respell(path)));
+    public void A_path_changes_only_if_it_differs_in_case_from_a_written_member(string path, string stored) =>
+        Assert.Equal(stored, StoredNames.Of(DynamoCodec.Document<Person>())!.Respell(path));
 
     [Fact]
     public void The_codecs_own_naming_policy_decides()
@@ -32,19 +32,18 @@ public sealed class StoredNamesTests
         var upper = new JsonSerializerOptions { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseUpper };
 
         Assert.Equal("CITY", StoredNames.Of(DynamoCodec.Document<Address>(upper))!.Respell("city"));
-        Assert.Equal("City", StoredNames.Of(DynamoCodec.Json<Address>(JsonSerializerOptions.Default))!.Respell("city"));
         Assert.Null(StoredNames.Of(DynamoCodec.Text));
     }
 
     [Fact]
     public void A_collection_of_itself_has_no_member() =>
-        Assert.Equal("Name", StoredNames.Of(DynamoCodec.Json<Tree>(JsonSerializerOptions.Default))!.Respell("Name"));
+        Assert.Equal("Name", StoredNames.Of(DynamoCodec.Document<Tree>())!.Respell("Name"));
 
     [Theory]
     [InlineData("kind")]
     [InlineData("Kind")]
     public void A_type_discriminator_is_written_beside_a_member_of_another_case(string path) =>
-        Assert.Equal(path, StoredNames.Of(DynamoCodec.Json<Shape>(JsonSerializerOptions.Default))!.Respell(path));
+        Assert.Equal(path, StoredNames.Of(DynamoCodec.Document<Shape>(DeclaredNames.Options))!.Respell(path));
 
     [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
     [JsonDerivedType(typeof(Circle), "circle")]

@@ -75,7 +75,7 @@ public sealed partial class TypedCallsTests
     public async Task With_errors_per_item_an_unreadable_item_spoils_no_other()
     {
         Script.Page = new([Item("1", "no JSON"), Item("2", "6", "7"), Item("3", "8")], null);
-        var numbers = _client.Bucket("shop", DynamoCodec.WebJson<int>()).Collection("c17");
+        var numbers = _client.Bucket("shop", DynamoCodec.Document<int>()).Collection("c17");
 
         var items = await numbers.QueryAsync(all => all with { ErrorsPerItem = true }).ToArrayAsync();
 
@@ -94,7 +94,7 @@ public sealed partial class TypedCallsTests
             "the item shop/c17[2] has 2 siblings and no conflict resolver: pass a ConflictResolver to Bucket(), "
                 + "or replace them with OverwriteAsync",
             conflict.Message);
-        var numbers = _client.Bucket("shop", DynamoCodec.WebJson<int>()).Collection("c17");
+        var numbers = _client.Bucket("shop", DynamoCodec.Document<int>()).Collection("c17");
         var format = await Assert.ThrowsAsync<DynamoFormatException>(() => numbers.QueryPageAsync());
         Assert.StartsWith("the item shop/c17[2]: ", format.Message, StringComparison.Ordinal);
     }

@@ -31,7 +31,7 @@ public sealed partial class TypedCallsTests
     [Fact]
     public async Task Every_put_stores_the_type_of_the_codec_unless_it_names_one()
     {
-        var numbers = _client.Bucket("shop", DynamoCodec.WebJson<int>());
+        var numbers = _client.Bucket("shop", DynamoCodec.Document<int>());
         Answer(Missing);
         await numbers.PutAsync("k", 1, default);
         await numbers.OverwriteAsync("k", 1);

@@ -137,7 +137,7 @@ public sealed class TypedFeedTests(TypedFeedTests.ThreeNodes nodes) : IClassFixt
     public async Task Disposing_the_client_ends_a_waiting_enumeration_and_later_ones()
     {
         var client = await nodes.Cluster.ConnectAsync();
-        var bucket = client.Bucket((await BucketAsync()).Name, DynamoCodec.WebJson<int>());
+        var bucket = client.Bucket((await BucketAsync()).Name, DynamoCodec.Document<int>());
         var reading = await FollowAsync(bucket.WatchAsync().WithCancellation(default));
         await client.DisposeAsync();
         await Assert.ThrowsAsync<ObjectDisposedException>(() => reading.WaitAsync(Given.Long));
@@ -174,7 +174,7 @@ public sealed class TypedFeedTests(TypedFeedTests.ThreeNodes nodes) : IClassFixt
     {
         var name = $"b{Guid.NewGuid():n}";
         await nodes.Cluster.SetFeedAsync(name, Hour);
-        return Client.Bucket(name, DynamoCodec.WebJson<int>(), resolver);
+        return Client.Bucket(name, DynamoCodec.Document<int>(), resolver);
     }
 
     public sealed class ThreeNodes : IAsyncLifetime

@@ -236,16 +236,12 @@ public sealed class UpdateOnceTests : IClassFixture<OneNode>, IAsyncLifetime
     }
 
     [Fact]
-    public void Every_json_codec_keeps_the_log()
+    public void The_document_codec_keeps_the_log()
     {
         var wallet = new Wallet(1, new OperationLog("id", 7, ["a", "b"]));
-        IDynamoCodec<Wallet>[] codecs =
-        [
-            DynamoCodec.Document<Wallet>(), DynamoCodec.WebJson<Wallet>(),
-            DynamoCodec.Json<Wallet>(JsonSerializerOptions.Default),
-        ];
+        var codec = DynamoCodec.Document<Wallet>();
 
-        Assert.All(codecs, codec => Assert.Equivalent(wallet, codec.Decode(codec.Encode(wallet)), strict: true));
+        Assert.Equivalent(wallet, codec.Decode(codec.Encode(wallet)), strict: true);
     }
 
     // The change drops the log, as one that makes a new document does.

@@ -13,13 +13,13 @@ using Microsoft.Extensions.Hosting;
 
 namespace Dynamo.Hosting.Tests;
 
-/// <summary>Backups, settings and client code of earlier releases, against a node of this version.</summary>
+/// <summary>Backups of earlier releases, against a node of this version.</summary>
 [Trait("Level", "Gate")]
 public sealed class ReleaseCompatibilityTests : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private static readonly NodeConfig Config = NodeConfig.Parse("""
-        dynamo { node.name = n1, storage.engine = memory, gossip.rumour-peers = 7, bucket { n = 1, r = 1, w = 1 } }
+        dynamo { node.name = n1, storage.engine = memory, bucket { n = 1, r = 1, w = 1 } }
         akka { loglevel = OFF, remote.dot-netty.tcp.port = 0 }
         """);
 
@@ -118,22 +118,6 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
         foreach (var (key, values) in new[] { ("ada", "Oslo"), ("bo", "Rome"), ("cy", ""), ("late", "Lima") })
             Assert.Equal(values, Text((await GetAsync(key, "people")).Values));
         Assert.Equal(400, await _client.ListAsync("filler").CountAsync());
-    }
-
-    [Fact]
-    public async Task Names_of_the_first_release_work()
-    {
-        Assert.Equal(7, Config.Settings.Gossip.SuspicionPeers);
-        var (_, _, w, _, _, _, timeout) = new RequestSettings(W: 1, Timeout: Limit);
-        Assert.Equal((1, Limit), (w, timeout));
-        var took = Assert.Single((await _client.PutAsync("cart", new byte[1], DynamoContext.None)).Took);
-        Assert.Equal((null, took.IsSynced), (took.StandsInFor, took.Synced));
-        Assert.InRange((await _admin.StatusAsync(_node, Limit)).UptimeMs, 0, 600_000);
-        var member = Assert.Single((await _admin.DirectoryAsync(_node, Limit)).State.Members.Values);
-        Assert.Empty(await _admin.HintsAsync(member, Limit));
-        // Nothing is staged.
-        await Assert.ThrowsAsync<DynamoBadRequestException>(
-            async () => await _admin.CommitAsync(_node, (await _admin.PlanAsync(_node, Limit)).Plan, Limit));
     }
 
     private static string Text(IEnumerable<ReadOnlyMemory<byte>> values) =>

@@ -124,7 +124,7 @@ public sealed class CertificateGrantTests : IAsyncLifetime, IDisposable
         Assert.True(gates.TryClaim(address, new("ca", "b", IsAdmin: false), isConfined: false, open.Task));
     }
 
-    private static DynamoBucket<string> BucketOf(DynamoClient client) => client.Bucket("shop", DynamoCodec.WebJson<string>());
+    private static DynamoBucket<string> BucketOf(DynamoClient client) => client.Bucket("shop", DynamoCodec.Document<string>());
 
     private static DynamoIndex<string> IndexOf(DynamoClient client) => BucketOf(client).Index("colour", colour => [colour]);
 

@@ -146,11 +146,11 @@ public sealed class ContentTests(HttpNode node) : IClassFixture<HttpNode>
     [Theory]
     [InlineData("utf-8", "\uFEFF", "")]
     [InlineData("utf-16", "\uFEFF", "")]
-    [InlineData("utf-16", "", "")]
+    [InlineData("utf-16", "", "; charset=utf-16")]
     [InlineData("utf-16BE", "\uFEFF", "; charset=utf-8")]
     [InlineData("utf-32", "\uFEFF", "")]
     [InlineData("latin1", "", "; charset=\"windows-1252\"")]
-    [InlineData("utf-8", "", "; charset=iso-8859-1")]
+    [InlineData("utf-8", "\uFEFF", "; charset=iso-8859-1")]
     public async Task JSON_is_read_as_Windows_tools_send_it(string encoding, string bom, string charset)
     {
         await PostAsync(Encoding.GetEncoding(encoding).GetBytes(bom + "{\r\n\"Value\":  \"Zoë\"\r\n}\r\n"), charset);
@@ -161,7 +161,7 @@ public sealed class ContentTests(HttpNode node) : IClassFixture<HttpNode>
     [InlineData("{\"value\":\"Zoë\"}", "", 400, "not valid utf-8 at byte 12")]
     [InlineData("{\"value\":\"Zoë\"}", "; charset=ansi", 415, "unknown charset 'ansi'")]
     [InlineData("'{value:a}'", "", 400, "the shell changed the quotes")]
-    [InlineData("\u001f\u008b", "", 415, "gzip")]
+    [InlineData("\u001f\u008b", "", 400, "send uncompressed UTF-8")]
     public async Task Unreadable_JSON_gets_its_cause(string body, string charset, int status, string cause) =>
         HttpNode.AssertProblem(await PostAsync(Encoding.Latin1.GetBytes(body), charset), status, cause);
 

@@ -337,7 +337,7 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
     [InlineData(WriteCause.Put, true)]
     [InlineData(WriteCause.ReadRepair, false)]
     [InlineData(WriteCause.Hint, false)]
-    public void A_token_is_believed_in_a_request_alone(WriteCause cause, bool isBelieved)
+    internal void A_token_is_believed_in_a_request_alone(WriteCause cause, bool isBelieved)
     {
         var (key, token) = (StorageKey.Of("cart"), new Token(7));
         var sent = new WriteItem(StorageKey.FromEncoded(key.Encoded, token), VersionSet.Empty, null, ConflictMode.Siblings, cause);

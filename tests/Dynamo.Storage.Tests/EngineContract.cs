@@ -16,11 +16,11 @@ public abstract partial class EngineContract : IDisposable
     private static readonly Token Highest = new(ulong.MaxValue);
     private readonly IStorageEngine _engine;
 
-    protected EngineContract(IStorageEngine engine) => _engine = engine;
+    private protected EngineContract(IStorageEngine engine) => _engine = engine;
 
-    protected static StoreId TheStore { get; } = new(0xABC);
+    private protected static StoreId TheStore { get; } = new(0xABC);
 
-    protected IStorageEngine Engine => _engine;
+    private protected IStorageEngine Engine => _engine;
 
     public void Dispose()
     {
@@ -592,9 +592,9 @@ public abstract partial class EngineContract : IDisposable
         lock (copy) Assert.Equal(whole.ToDictionary(r => r.Key.Token, r => r.Record.Digest(r.Key)), copy);
     }
 
-    protected static StorageKey Colliding(string name, ulong token) => new(StorageKey.Of(name).Encoded, new Token(token));
+    private protected static StorageKey Colliding(string name, ulong token) => new(StorageKey.Of(name).Encoded, new Token(token));
 
-    protected async Task<Applied> MintAsync(string key, Write write) =>
+    private protected async Task<Applied> MintAsync(string key, Write write) =>
         (await _engine.StoreAsync([new Mint(new RecordKey(StorageKey.Of(key)), write, ConflictMode.Siblings)]))[0];
 
     private Task<Applied> MergeAsync(string key, VersionSet set) => MergeAsync(StorageKey.Of(key), set);

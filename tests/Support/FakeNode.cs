@@ -31,7 +31,7 @@ public sealed class FakeNode : IDisposable
 
     public ActorSystem System => _system;
 
-    public Member Member => Given.Member(Id, Address);
+    internal Member Member => Given.Member(Id, Address);
 
     /// <summary>From now on the player receives what comes for the actor.</summary>
     public void Play(string actor, IActorRef player) => _root.Ask<Cast>(new Cast(actor, player), Given.Long).Wait(Given.Long);

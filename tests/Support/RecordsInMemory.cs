@@ -5,7 +5,7 @@ namespace Dynamo.Tests.Support;
 
 /// <summary>A snapshot that is a list of records.</summary>
 /// <param name="records">By token, then key.</param>
-public sealed class RecordsInMemory(IReadOnlyList<StoredRecord> records) : IStoreSnapshot
+internal sealed class RecordsInMemory(IReadOnlyList<StoredRecord> records) : IStoreSnapshot
 {
     public IReadOnlyList<StoredRecord> Scan(Token first, Token last, StorageKey? after, int max)
     {

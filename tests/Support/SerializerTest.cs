@@ -14,7 +14,7 @@ public sealed class SerializerFixture : IDisposable
 
     public ExtendedActorSystem System { get; }
 
-    public DynamoSerializer Serializer { get; }
+    internal DynamoSerializer Serializer { get; }
 
     public void Dispose() => System.Terminate().Wait(Given.Long);
 }
@@ -23,7 +23,7 @@ public abstract class SerializerTest(SerializerFixture fixture) : IClassFixture<
 {
     protected Akka.Serialization.Serialization Serialization => fixture.System.Serialization;
 
-    protected DynamoSerializer Serializer => fixture.Serializer;
+    private protected DynamoSerializer Serializer => fixture.Serializer;
 
     protected byte[] Bytes(object message) => Serializer.ToBinary(message);
 

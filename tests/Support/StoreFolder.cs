@@ -13,11 +13,11 @@ public sealed class StoreFolder(string engine = "rocksdb") : IDisposable
     private readonly TempFolder _temp = new();
 
     /// <summary>As reference.conf has them.</summary>
-    public static SqliteSettings Settings { get; } = new("data", SyncsCommits: true, CommitWrites: 4096, CommitBytes: 8 << 20, RecentBytes: 32 << 20, QueueWrites: 100_000, QueueBytes: 64 << 20);
+    internal static SqliteSettings Settings { get; } = new("data", SyncsCommits: true, CommitWrites: 4096, CommitBytes: 8 << 20, QueueWrites: 100_000, QueueBytes: 64 << 20);
 
     public string Engine { get; set; } = engine;
 
-    public FeatureLevel Level { get; set; } = FeatureLevel.V080;
+    internal FeatureLevel Level { get; set; } = FeatureLevel.V080;
 
     public string Data => _temp.At("data");
 
@@ -28,11 +28,11 @@ public sealed class StoreFolder(string engine = "rocksdb") : IDisposable
 
     public string At(string name) => _temp.At("data", name);
 
-    public ReplicaStore Open(ulong newId = 0xABC, SqliteSettings? settings = null, string cluster = "dynamo", string node = "n1") =>
+    internal ReplicaStore Open(ulong newId = 0xABC, SqliteSettings? settings = null, string cluster = "dynamo", string node = "n1") =>
         OpenIn(Data, newId, settings, cluster, node);
 
     /// <param name="newId">The first id that the store makes; it counts on from there.</param>
-    public ReplicaStore OpenIn(
+    internal ReplicaStore OpenIn(
         string folder, ulong newId = 0xABC, SqliteSettings? settings = null, string cluster = "dynamo", string node = "n1")
     {
         var store = StorageEngines.OpenDurable(

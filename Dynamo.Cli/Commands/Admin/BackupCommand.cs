@@ -74,7 +74,7 @@ internal static class BackupCommand
 
             async Task<BackupReport> BackUpAsync()
             {
-                using var progress = new ProgressLines();
+                await using var progress = new BackupProgressLine();
                 return await new ClusterBackup(
                     call.Admin, contact, files, call.Timeout, call.Get(partial), progress, call.Cancellation)
                 {
@@ -149,7 +149,7 @@ internal static class BackupCommand
     {
         var backup = await catalog.ReadAsync(name, call.Cancellation);
         IReadOnlyList<(ManifestPart Part, string Reason)> bad;
-        using (var progress = new ProgressLines()) bad = await catalog.CheckAsync(backup, progress, call.Cancellation);
+        await using (var progress = new BackupProgressLine()) bad = await catalog.CheckAsync(backup, progress, call.Cancellation);
         if (call.IsJson)
         {
             JsonLine.Print(json =>

@@ -61,7 +61,7 @@ internal static class RestoreCommand
                     "Set lower quorums with 'dynamo admin bucket' first"),
             };
             RestoreReport report;
-            using (var progress = new ProgressLines())
+            await using (var progress = new BackupProgressLine())
             {
                 var restore = new ClusterRestore(call.Admin, contact, files, call.Timeout, call.Get(merge), progress, call.Cancellation);
                 report = await restore.RunSkippingAsync(backup, options);

@@ -38,7 +38,7 @@ internal static class SalvageCommand
         if (files is FolderTarget && IsInside(target, dataDir))
             throw new UsageException($"the target {target} is inside the data directory, which must stay unchanged");
         SalvageReport report;
-        using (var progress = new ProgressLines())
+        await using (var progress = new BackupProgressLine())
         {
             var writer = new SalvageWriter(files, mode, progress, call.Cancellation);
             report = await DumpProcess.ReadAsync(dataDir, writer.RunAsync, call.Cancellation);

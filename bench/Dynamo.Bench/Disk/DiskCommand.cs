@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Large;
 using Dynamo.Bench.Processes;
 
@@ -10,11 +9,11 @@ internal static class DiskCommand
 {
     public static Command Create()
     {
-        var keys = CompareCommand.Number("--keys", "Keys of 1,000 bytes to load.", 200_000, 1000, 1_000_000_000);
-        var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
-        var delay = CompareCommand.Number("--delay", "Microseconds added to each read.", 1000, 1, 1_000_000);
-        var rounds = CompareCommand.Number("--rounds", "Turns of 2 s in each phase.", 10, 1, 100);
-        var builds = CompareCommand.Builds();
+        var keys = BenchOptions.Number("--keys", "Keys of 1,000 bytes to load.", 200_000, 1000, 1_000_000_000);
+        var memory = BenchOptions.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
+        var delay = BenchOptions.Number("--delay", "Microseconds added to each read.", 1000, 1, 1_000_000);
+        var rounds = BenchOptions.Number("--rounds", "Turns of 2 s in each phase.", 10, 1, 100);
+        var builds = BenchOptions.Builds();
         var command = new Command("disk", "Measures data that is not cached. Needs cc.")
         {
             keys, memory, delay, rounds, builds,

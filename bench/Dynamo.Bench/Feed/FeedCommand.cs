@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Large;
 using Dynamo.Client;
 using Dynamo.Core.Membership;
@@ -13,10 +12,10 @@ internal static class FeedCommand
 
     public static Command Create()
     {
-        var rounds = CompareCommand.Number("--rounds", "Turns in each phase.", 10, 1, 100);
-        var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
-        var keys = CompareCommand.Number("--keys", "Keys of an indexed bucket.", 100_000, 1000, 1_000_000_000);
-        var build = CompareCommand.OneBuild();
+        var rounds = BenchOptions.Number("--rounds", "Turns in each phase.", 10, 1, 100);
+        var memory = BenchOptions.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
+        var keys = BenchOptions.Number("--keys", "Keys of an indexed bucket.", 100_000, 1000, 1_000_000_000);
+        var build = BenchOptions.OneBuild();
         var only = new Option<string>("--only") { Description = "Runs one part." }.AcceptOnlyFromAmong(Parts);
         var command = new Command("feed", "Measures change feeds and indexes.") { rounds, keys, only, memory, build };
         command.SetAction((parsed, cancellation) => RunAsync(

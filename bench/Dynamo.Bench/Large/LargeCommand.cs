@@ -1,6 +1,4 @@
 using System.CommandLine;
-using Dynamo.Bench.Compare;
-using Dynamo.Bench.Floor;
 using Dynamo.Bench.Processes;
 using Dynamo.Bench.Product;
 using Dynamo.Bench.Rivals;
@@ -12,17 +10,16 @@ internal static class LargeCommand
 {
     public static Command Create()
     {
-        var keys = CompareCommand.Number("--keys", "Keys to load.", 2_000_000, 1000, 1_000_000_000);
-        var valueBytes = CompareCommand.Number("--value-bytes", "Bytes of a value.", 1000, 1, 1 << 20);
-        var rounds = CompareCommand.Number("--rounds", "Turns of 2 s in each phase.", 10, 1, 100);
+        var keys = BenchOptions.Number("--keys", "Keys to load.", 2_000_000, 1000, 1_000_000_000);
+        var valueBytes = BenchOptions.Number("--value-bytes", "Bytes of a value.", 1000, 1, 1 << 20);
+        var rounds = BenchOptions.Number("--rounds", "Turns of 2 s in each phase.", 10, 1, 100);
         var marks = new Option<int[]>("--mark") { Description = "Also measure requests at this many keys; repeatable." };
-        var minutes = CompareCommand.Number("--load-minutes", "Stop loading after this time, and measure.", 1440, 1, 1 << 20);
-        var overwrites = CompareCommand.Number(
+        var minutes = BenchOptions.Number("--load-minutes", "Stop loading after this time, and measure.", 1440, 1, 1 << 20);
+        var overwrites = BenchOptions.Number(
             "--overwrites", "Afterwards overwrite every key of the last build this often.", 0, 0, 100);
-        var memory = CompareCommand.Number("--memory", "MiB per node. etcd has no such budget.", 1024, 128, 1 << 20);
-        var floor = new Option<bool>("--floor") { Description = "Also measure bare RocksDB in three processes." };
-        var etcdKeys = CompareCommand.Number("--etcd-keys", "Max keys for etcd.", 1_000_000_000, 1000, 1_000_000_000);
-        var builds = CompareCommand.Builds();
+        var memory = BenchOptions.Number("--memory", "MiB per node. etcd has no such budget.", 1024, 128, 1 << 20);
+        var etcdKeys = BenchOptions.Number("--etcd-keys", "Max keys for etcd.", 1_000_000_000, 1000, 1_000_000_000);
+        var builds = BenchOptions.Builds();
         var etcd = new Option<bool>("--etcd") { Description = "Also measure etcd, which must be on the PATH." };
         var alone = new Option<bool>("--one-node") { Description = "Run each build as a single node, with N = 1." };
         var random = new Option<bool>("--incompressible") { Description = "Values are random bytes." };
@@ -32,7 +29,7 @@ internal static class LargeCommand
         };
         var command = new Command("large", "Loads each system on its default durable engine, and measures it.")
         {
-            keys, valueBytes, rounds, marks, minutes, overwrites, memory, builds, floor, etcd, etcdKeys, maintenance,
+            keys, valueBytes, rounds, marks, minutes, overwrites, memory, builds, etcd, etcdKeys, maintenance,
             alone, random,
         };
         command.SetAction(async (parsed, cancellation) =>
@@ -48,7 +45,6 @@ internal static class LargeCommand
                     .ToList();
             var fewer = data with { Keys = Math.Min(data.Keys, parsed.GetValue(etcdKeys)) };
             if (parsed.GetValue(etcd)) wanted.Insert(0, (Etcd.Name, wanted[0].Build, fewer));
-            if (parsed.GetValue(floor)) wanted.Insert(0, (BareRocksDb.SystemName, wanted[0].Build, data));
             var systems = new List<LoadedSystem>();
             try
             {

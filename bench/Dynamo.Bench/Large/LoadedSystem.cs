@@ -2,8 +2,6 @@ using System.Collections.Concurrent;
 using System.Data.Common;
 using System.Diagnostics;
 using dotnet_etcd;
-using Dynamo.Bench.Compare;
-using Dynamo.Bench.Floor;
 using Dynamo.Bench.Processes;
 using Dynamo.Bench.Rivals;
 using Dynamo.Cli.Bench;
@@ -48,7 +46,7 @@ internal readonly record struct Throughput(long Operations, TimeSpan Time, TimeS
 }
 
 /// <summary>
-/// A cluster with a closed-loop load in this process. It has a client for the product, the floor and etcd. For a rival,
+/// A cluster with a closed-loop load in this process. It has a client for the product and etcd. For a rival,
 /// the caller passes operations that use a client of its own.
 /// </summary>
 internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, CancellationToken cancellation) : IAsyncDisposable
@@ -63,7 +61,6 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     private readonly ConcurrentDictionary<Type, (int Count, string First)> _retries = new();
     private DynamoClient? _dynamo;
     private EtcdClient? _etcd;
-    private FloorTarget? _floor;
 
     public Peer Nodes => nodes;
 
@@ -102,14 +99,12 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     public static async Task<LoadedSystem> StartAsync(
         string name, Build build, DataSet data, CancellationToken cancellation)
     {
-        var servers = await Peer.StartServersAsync(name, build, data.ValueBytes, cancellation);
+        var servers = await Peer.StartServersAsync(name, build, cancellation);
         var system = new LoadedSystem(servers, build, data, cancellation);
         var addresses = system.Nodes.Addresses;
         if (Peer.IsProduct(name))
             system._dynamo = await DynamoClient.ConnectAsync(
                 new DynamoClientOptions { Contacts = [.. addresses.Select(NodeAddress.Parse)] }, cancellation);
-        else if (name == BareRocksDb.SystemName)
-            system._floor = new FloorTarget(addresses.Select(int.Parse), data.ValueBytes);
         else if (name == Etcd.Name)
             system._etcd = Etcd.ClientOf(addresses.Select(int.Parse));
         return system;
@@ -196,11 +191,6 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
 
     public async Task<DynamoContext> GetAsync(string key)
     {
-        if (_floor is not null)
-        {
-            await _floor.GetAsync(key);
-            return DynamoContext.None;
-        }
         if (_etcd is not null)
         {
             var range = await _etcd.GetAsync(new RangeRequest { Key = ByteString.CopyFromUtf8(key) });
@@ -246,8 +236,6 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     {
         var (nodeCpu, clientCpu, clock) = (nodes.CpuOfNodes(), Environment.CpuUsage.TotalTime, Stopwatch.StartNew());
         await run();
-        // Leaves the socket thread of the floor's client.
-        await Task.Yield();
         return new(operations, clock.Elapsed, nodes.CpuOfNodes() - nodeCpu, Environment.CpuUsage.TotalTime - clientCpu);
     }
 
@@ -257,8 +245,6 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
         _etcd?.Dispose();
         if (_dynamo is not null) await _dynamo.DisposeAsync();
         await nodes.DisposeAsync();
-        if (_floor is null) return;
-        foreach (var id in nodes.NodeIds) Directory.Delete(BareRocksDb.FolderOf(id), recursive: true);
     }
 
     private static bool IsTransient(Exception error) => error
@@ -272,15 +258,14 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
         if (nodes.IsRival) return new DirectoryInfo($"/proc/{process}/cwd/").GetFiles("*", SearchOption.AllDirectories);
         var words = File.ReadAllText($"/proc/{process}/cmdline").Split('\0');
         var path = words[Array.FindIndex(words, word => word is "--data-dir" or "--config") + 1];
-        var folder = _floor is not null ? BareRocksDb.FolderOf(process)
-            : IsProduct ? Path.Combine(Path.GetDirectoryName(path)!, "data", Path.GetFileNameWithoutExtension(path)) : path;
+        var folder = IsProduct
+            ? Path.Combine(Path.GetDirectoryName(path)!, "data", Path.GetFileNameWithoutExtension(path)) : path;
         return new DirectoryInfo(folder).GetFiles("*", SearchOption.AllDirectories);
     }
 
     public Task PutAsync(string key, DynamoContext context)
     {
         var value = data.NextValue();
-        if (_floor is not null) return _floor.PutAsync(key, value);
         return _etcd is null
             ? Dynamo.PutAsync(key, value, context)
             : _etcd.PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFrom(value) });

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Product;
 using Dynamo.Cli.Bench;
 using Dynamo.Cli.Shared;
@@ -34,7 +33,7 @@ internal sealed class Maintenance(LoadedSystem system, DataSet data, Cancellatio
         null => [],
         not "restart" when isOneNode => throw new UsageException($"--maintenance {names}: --one-node allows only restart"),
         "all" => [.. Names],
-        _ => CompareCommand.List("--maintenance", names, name => Names.Contains(name) ? name
+        _ => BenchOptions.List("--maintenance", names, name => Names.Contains(name) ? name
             : throw new UsageException($"--maintenance {name}: expected {string.Join(", ", Names)} or all")),
     };
 

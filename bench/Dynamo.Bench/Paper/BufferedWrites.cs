@@ -1,4 +1,3 @@
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Large;
 using Dynamo.Bench.Product;
 

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Large;
 
 namespace Dynamo.Bench.Paper;
@@ -25,12 +24,12 @@ internal static class PaperCommand
     public static Command Create()
     {
         var sections = new Choices<Section>("--sections", Sections, section => section.Number);
-        var keys = CompareCommand.Number("--keys", "Keys of 1 KB in 6.1 and 6.4.", 20_000, 1000, 10_000_000);
-        var seconds = CompareCommand.Number("--seconds", "Seconds of each load in 6.1 and 6.4.", 60, 1, 3600);
-        var cartSeconds = CompareCommand.Number("--cart-seconds", "Seconds of each scenario in 6.3.", 20, 2, 3600);
-        var warmUp = CompareCommand.Number("--warm-up", "Seconds of full load before 6.1 and 6.4.", 32, 0, 3600);
-        var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
-        var folder = CompareCommand.OneBuild();
+        var keys = BenchOptions.Number("--keys", "Keys of 1 KB in 6.1 and 6.4.", 20_000, 1000, 10_000_000);
+        var seconds = BenchOptions.Number("--seconds", "Seconds of each load in 6.1 and 6.4.", 60, 1, 3600);
+        var cartSeconds = BenchOptions.Number("--cart-seconds", "Seconds of each scenario in 6.3.", 20, 2, 3600);
+        var warmUp = BenchOptions.Number("--warm-up", "Seconds of full load before 6.1 and 6.4.", 32, 0, 3600);
+        var memory = BenchOptions.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
+        var folder = BenchOptions.OneBuild();
         var command = new Command("paper", "Repeats the evaluation of the Dynamo paper, and prints both results.")
         {
             sections.Option, keys, seconds, cartSeconds, warmUp, memory, folder,

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net.Sockets;
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Processes;
 using Dynamo.Bench.Product;
 
@@ -35,7 +34,7 @@ internal sealed class RelayedCluster : IAsyncDisposable
     public static async Task<RelayedCluster> StartAsync(Build build, CancellationToken cancellation)
     {
         var nodes = await Peer.StartServersAsync(
-            RelayedNodes.SystemName, build with { Nodes = Nodes }, valueBytes: 0, cancellation);
+            RelayedNodes.SystemName, build with { Nodes = Nodes }, cancellation);
         var cluster = new RelayedCluster(nodes, cancellation);
         try
         {

@@ -19,18 +19,11 @@ internal sealed class BuildLoader(string program) : AssemblyLoadContext(program)
         // Akka.NET looks up serializers and providers by name, in the current load context.
         using var scope = loader.EnterContextualReflection();
         var own = loader.LoadFromAssemblyPath(typeof(BuildLoader).Assembly.Location);
-        var run = own.GetType(entry.FullName!)!.GetMethod(nameof(ProductClient.RunAsync))!;
+        var run = own.GetType(entry.FullName!)!.GetMethod("RunAsync")!;
         await (Task)run.Invoke(null, BindingFlags.DoNotWrapExceptions, null, arguments, null)!;
     }
 
     // Assemblies that the build lacks (the histogram, this program) come from this program.
     protected override Assembly? Load(AssemblyName assemblyName) =>
         _resolver.ResolveAssemblyToPath(assemblyName) is { } path ? LoadFromAssemblyPath(path) : null;
-}
-
-/// <summary>Entry point that the loader calls in its own copy of this program.</summary>
-internal static class ProductClient
-{
-    public static Task RunAsync(string[] contacts, int valueBytes) =>
-        Load.ClientProcess.RunAsync(() => DynamoTarget.ConnectAsync(contacts), valueBytes, Console.In, Console.Out);
 }

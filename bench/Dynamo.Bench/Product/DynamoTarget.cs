@@ -11,16 +11,14 @@ namespace Dynamo.Bench.Product;
 /// </summary>
 internal sealed class DynamoTarget(DynamoClient client) : ITarget
 {
-    // Uses the implicit conversion, which the client library of every build has.
     private readonly DynamoKey[] _keys = [.. Enumerable.Range(0, Keys.Count + Keys.Spare).Select(key => (DynamoKey)Keys.NameOf(key))];
     private readonly DynamoContext[] _contexts = new DynamoContext[Keys.Count + Keys.Spare];
     private readonly bool[] _isInDoubt = new bool[Keys.Count + Keys.Spare];
 
     public static async Task<ITarget> ConnectAsync(string[] contacts)
     {
-        var options = new DynamoClientOptions { Contacts = [.. contacts.Select(NodeAddress.Parse)] };
-        // The load never blocks. Builds before 0.2 do not have the option.
-        typeof(DynamoClientOptions).GetProperty(nameof(DynamoClientOptions.ContinuesInline))?.SetValue(options, true);
+        // The load never blocks.
+        var options = new DynamoClientOptions { Contacts = [.. contacts.Select(NodeAddress.Parse)], ContinuesInline = true };
         return new DynamoTarget(await DynamoClient.ConnectAsync(options));
     }
 

@@ -6,14 +6,14 @@ namespace Dynamo.Bench.Product;
 /// <summary>One HTTP/1.1 request per operation, spread over the nodes. A put is an overwrite.</summary>
 internal sealed class HttpTarget(HttpClient[] nodes) : ITarget
 {
-    public static async Task<ITarget> ConnectAsync(string[] contacts, bool isBatched)
+    public static async Task<ITarget> ConnectAsync(string[] contacts)
     {
         var urls = await HttpKeys.UrlsOfAsync(contacts);
         var nodes = urls.Select(url => new HttpClient(new SocketsHttpHandler { UseProxy = false })
         {
             BaseAddress = new Uri($"{url}/buckets/default/"),
         }).ToArray();
-        return isBatched ? new HttpBatchTarget(nodes) : new HttpTarget(nodes);
+        return new HttpTarget(nodes);
     }
 
     public Task PutAsync(int key, byte[] value) => CheckAsync(

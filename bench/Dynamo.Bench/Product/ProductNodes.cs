@@ -21,11 +21,11 @@ internal static class ProductNodes
 
     /// <param name="setting">A setting of all nodes, as KEY=VALUE; null: none.</param>
     public static Task RunAsync(
-        string build, string engine, int memoryMiB, string? setting, TextReader input, TextWriter output,
+        string build, int memoryMiB, string? setting, TextReader input, TextWriter output,
         int count) => Servers.HoldAsync(
         async (folder, nodes) =>
         {
-            await StartAsync(build, engine, memoryMiB, setting, count, folder);
+            await StartAsync(build, memoryMiB, setting, count, folder);
             var cluster = await ReadAsync(folder);
             nodes.AddRange(cluster.Select(node => Process.GetProcessById(node.ProcessId)));
             return cluster.Select(node => node.Address);
@@ -65,10 +65,9 @@ internal static class ProductNodes
 
     // Retries, since a free port may be taken before a node binds it.
     private static async Task StartAsync(
-        string build, string engine, int memoryMiB, string? setting, int count, string folder)
+        string build, int memoryMiB, string? setting, int count, string folder)
     {
-        // The default engine differs between builds.
-        string[] choice = engine == "durable" ? [] : ["--engine", engine];
+        string[] choice = [];
         if (memoryMiB > 0) choice = [.. choice, "--set", $"dynamo.memory={memoryMiB}MiB"];
         if (setting is not null) choice = [.. choice, "--set", setting];
         for (var attempt = 1; ; attempt++)

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Large;
 using Dynamo.Bench.Processes;
 
@@ -10,10 +9,10 @@ internal static class RangesCommand
 {
     public static Command Create()
     {
-        var items = CompareCommand.Number("--items", "Items, and as many plain keys.", 1_000_000, 80_000, 1_000_000_000);
-        var rounds = CompareCommand.Number("--rounds", "Turns of 2 s in each phase.", 10, 1, 100);
-        var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
-        var build = CompareCommand.OneBuild();
+        var items = BenchOptions.Number("--items", "Items, and as many plain keys.", 1_000_000, 80_000, 1_000_000_000);
+        var rounds = BenchOptions.Number("--rounds", "Turns of 2 s in each phase.", 10, 1, 100);
+        var memory = BenchOptions.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
+        var build = BenchOptions.OneBuild();
         var maintenance = new Option<bool>("--maintenance")
         {
             Description = "Afterwards take the collection through a refill, a join, a backup and a restore.",

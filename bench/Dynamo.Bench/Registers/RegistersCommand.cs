@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Large;
 using Dynamo.Bench.Rivals;
 using Dynamo.Client;
@@ -15,11 +14,11 @@ internal static class RegistersCommand
 
     public static Command Create()
     {
-        var rounds = CompareCommand.Number("--rounds", "Turns in each phase.", 5, 1, 100);
-        var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
-        var keys = CompareCommand.Number("--keys", "Keys in each system.", 200_000, 1000, 1_000_000_000);
-        var sync = CompareCommand.Number("--sync-ms", "Delay of each fsync, in both systems.", 0, 0, 100);
-        var build = CompareCommand.OneBuild();
+        var rounds = BenchOptions.Number("--rounds", "Turns in each phase.", 5, 1, 100);
+        var memory = BenchOptions.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
+        var keys = BenchOptions.Number("--keys", "Keys in each system.", 200_000, 1000, 1_000_000_000);
+        var sync = BenchOptions.Number("--sync-ms", "Delay of each fsync, in both systems.", 0, 0, 100);
+        var build = BenchOptions.OneBuild();
         var command = new Command("linearizable", "Measures a linearizable bucket beside etcd, which must be on the PATH.")
         {
             rounds, keys, memory, sync, build,

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Large;
 using Dynamo.Bench.Load;
 using Dynamo.Bench.Product;

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Large;
 using Dynamo.Bench.Processes;
 
@@ -17,13 +16,13 @@ internal static class RivalsCommand
     {
         var systems = new Choices<string>("--systems", Contender.Names, name => name);
         var rows = new Choices<RivalsRow>("--rows", RivalsRow.All, row => row.Id);
-        var keys = CompareCommand.Number("--keys", "Keys to load.", 2000, 1000, MaxKeys);
-        var garageKeys = CompareCommand.Number("--garage-keys", "Max keys for Garage.", MaxKeys, 1000, MaxKeys);
-        var valueBytes = CompareCommand.Number("--value-bytes", "Bytes of a value.", 100, 16, 1 << 16);
-        var rounds = CompareCommand.Number("--rounds", "Turns of 2 s in each phase.", 5, 1, 100);
-        var warmUp = CompareCommand.Number("--warm-up", "Seconds of load on the product before any row.", 32, 0, 3600);
-        var memory = CompareCommand.Number("--memory", "MiB per node of the product and PostgreSQL.", 512, 128, 1 << 20);
-        var folders = CompareCommand.Builds();
+        var keys = BenchOptions.Number("--keys", "Keys to load.", 2000, 1000, MaxKeys);
+        var garageKeys = BenchOptions.Number("--garage-keys", "Max keys for Garage.", MaxKeys, 1000, MaxKeys);
+        var valueBytes = BenchOptions.Number("--value-bytes", "Bytes of a value.", 100, 16, 1 << 16);
+        var rounds = BenchOptions.Number("--rounds", "Turns of 2 s in each phase.", 5, 1, 100);
+        var warmUp = BenchOptions.Number("--warm-up", "Seconds of load on the product before any row.", 32, 0, 3600);
+        var memory = BenchOptions.Number("--memory", "MiB per node of the product and PostgreSQL.", 512, 128, 1 << 20);
+        var folders = BenchOptions.Builds();
         var svg = new Option<string?>("--svg") { Description = "Also draw the rates into this file." };
         var command = new Command("rivals", "Measures the product beside PostgreSQL, Valkey and Garage.")
         {

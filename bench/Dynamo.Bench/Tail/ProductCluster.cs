@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Processes;
 using Dynamo.Bench.Product;
 

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Load;
 using Dynamo.Bench.Processes;
 using Dynamo.Bench.Product;
@@ -17,13 +16,13 @@ internal static class TailCommand
         var events = new Choices<Disruption>("--events", Disruption.All, disruption => disruption.Id);
         var etcd = new Option<string>("--etcd") { Description = "The etcd program.", DefaultValueFactory = _ => "etcd" };
         var svg = new Option<string>("--svg") { Description = "The file for the plot.", DefaultValueFactory = _ => "tail-latency.svg" };
-        var builds = CompareCommand.Builds();
-        var nodes = CompareCommand.Number("--nodes", "Nodes of the product; etcd has three.", 3, 3, 50);
-        var keys = CompareCommand.Number("--keys", "Keys of 1 KB.", Keys.Count + Keys.Spare, 10_000, Keys.Count + Keys.Spare);
-        var rate = CompareCommand.Number("--rate", "Requests a second.", 900, 100, 10_000);
-        var seconds = CompareCommand.Number("--seconds", "Seconds per event, unless the event takes longer.", 20, 6, 3600);
-        var runs = CompareCommand.Number("--runs", "Runs of all systems and events, each on a new cluster.", 3, 1, 100);
-        var warmUp = CompareCommand.Number("--warm-up", "Seconds of load before the product's first event.", 30, 0, 3600);
+        var builds = BenchOptions.Builds();
+        var nodes = BenchOptions.Number("--nodes", "Nodes of the product; etcd has three.", 3, 3, 50);
+        var keys = BenchOptions.Number("--keys", "Keys of 1 KB.", Keys.Count + Keys.Spare, 10_000, Keys.Count + Keys.Spare);
+        var rate = BenchOptions.Number("--rate", "Requests a second.", 900, 100, 10_000);
+        var seconds = BenchOptions.Number("--seconds", "Seconds per event, unless the event takes longer.", 20, 6, 3600);
+        var runs = BenchOptions.Number("--runs", "Runs of all systems and events, each on a new cluster.", 3, 1, 100);
+        var warmUp = BenchOptions.Number("--warm-up", "Seconds of load before the product's first event.", 30, 0, 3600);
         var command = new Command("tail", "Measures p99.9 and failed requests at a fixed rate, through faults and maintenance.")
         {
             systems, events.Option, builds, etcd, svg, nodes, keys, rate, seconds, runs, warmUp,
@@ -82,7 +81,7 @@ internal static class TailCommand
     /// <param name="isNamed">The command line names the etcd program.</param>
     private static string[] SystemsOf(string? names, string etcd, bool isNamed)
     {
-        var chosen = CompareCommand.List("--systems", names ?? "dynamo,etcd", name => Systems.Contains(name) ? name
+        var chosen = BenchOptions.List("--systems", names ?? "dynamo,etcd", name => Systems.Contains(name) ? name
             : throw new UsageException($"--systems {name}: there are {string.Join(", ", Systems)}"));
         if (!chosen.Contains("etcd") || Tool.IsInstalled(etcd)) return chosen;
         var missing = $"{etcd} was not found: install etcd, or name it with --etcd";

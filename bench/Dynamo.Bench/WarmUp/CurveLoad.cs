@@ -16,5 +16,5 @@ internal sealed record CurveLoad(string Id, string Title, Operation Operation, b
     ];
 
     public Task<ITarget> ConnectAsync(string[] contacts) =>
-        IsHttp ? HttpTarget.ConnectAsync(contacts, isBatched: false) : DynamoTarget.ConnectAsync(contacts);
+        IsHttp ? HttpTarget.ConnectAsync(contacts) : DynamoTarget.ConnectAsync(contacts);
 }

@@ -1,4 +1,3 @@
-using Dynamo.Bench.Compare;
 using Dynamo.Bench.Load;
 using Dynamo.Bench.Product;
 
@@ -40,7 +39,7 @@ internal sealed class CurveRun(CurveOptions options, CancellationToken cancellat
     }
 
     private Task<Peer> StartAsync(Build build) =>
-        Peer.StartServersAsync("dynamo-durable", build, ValueBytes, cancellation);
+        Peer.StartServersAsync("dynamo-durable", build, cancellation);
 
     private async Task<ClosedLoop> FillAsync(ITarget target)
     {

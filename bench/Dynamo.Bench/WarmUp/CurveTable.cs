@@ -1,5 +1,3 @@
-using Dynamo.Bench.Compare;
-
 namespace Dynamo.Bench.WarmUp;
 
 /// <summary>Prints the curves of one load, with a column for each kind of start and build.</summary>

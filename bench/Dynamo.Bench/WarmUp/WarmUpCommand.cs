@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Dynamo.Bench.Compare;
 
 namespace Dynamo.Bench.WarmUp;
 
@@ -9,13 +8,13 @@ internal static class WarmUpCommand
     public static Command Create()
     {
         var loads = new Choices<CurveLoad>("--loads", CurveLoad.All, load => load.Id);
-        var builds = CompareCommand.Builds();
-        var seconds = CompareCommand.Number("--seconds", "Seconds of load on three fresh nodes.", 48, 1, 3600);
-        var restart = CompareCommand.Number("--restart-seconds", "Seconds of load after one restarts.", 24, 0, 3600);
-        var step = CompareCommand.Number("--step", "Seconds of each point.", 2, 1, 60);
-        var runs = CompareCommand.Number("--runs", "Runs of each curve, of which the median is printed.", 1, 1, 100);
-        var client = CompareCommand.Number("--client-seconds", "Seconds of each load to warm the client up.", 8, 0, 600);
-        var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
+        var builds = BenchOptions.Builds();
+        var seconds = BenchOptions.Number("--seconds", "Seconds of load on three fresh nodes.", 48, 1, 3600);
+        var restart = BenchOptions.Number("--restart-seconds", "Seconds of load after one restarts.", 24, 0, 3600);
+        var step = BenchOptions.Number("--step", "Seconds of each point.", 2, 1, 60);
+        var runs = BenchOptions.Number("--runs", "Runs of each curve, of which the median is printed.", 1, 1, 100);
+        var client = BenchOptions.Number("--client-seconds", "Seconds of each load to warm the client up.", 8, 0, 600);
+        var memory = BenchOptions.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
         var command = new Command("warm-up", "Prints the rate of requests after a start, for each build.")
         {
             builds, loads.Option, seconds, restart, step, runs, client, memory,

@@ -45,17 +45,17 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
 
     protected TestProbe Client { get; }
 
-    protected RequestMeter Requests { get; } = new();
+    private protected RequestMeter Requests { get; } = new();
 
     protected IActorRef Coordinator { get; private set; } = ActorRefs.Nobody;
 
     protected DynamoSettings Settings { get; private set; } = null!;
 
-    protected NodeServices Node { get; private set; } = null!;
+    private protected NodeServices Node { get; private set; } = null!;
 
-    protected HashRing Ring { get; private set; } = HashRing.None;
+    private protected HashRing Ring { get; private set; } = HashRing.None;
 
-    protected ClusterView View { get; private set; } = new(Given.N1, ClusterState.Empty, []);
+    private protected ClusterView View { get; private set; } = new(Given.N1, ClusterState.Empty, []);
 
     /// <summary>A coordinator of n1 in a cluster of n1, n2, …</summary>
     protected void Start(int nodes = 3, string hocon = "", params NodeId[] down)
@@ -84,7 +84,7 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
     }
 
     /// <summary>A key whose walk begins at the node.</summary>
-    protected StorageKey KeyOf(NodeId first) => Given.KeyWhere(k => Ring.Walk(Ring.PartitionOf(k.Token))[0] == first);
+    private protected StorageKey KeyOf(NodeId first) => Given.KeyWhere(k => Ring.Walk(Ring.PartitionOf(k.Token))[0] == first);
 
     protected TestProbe ReplicaOf(NodeId node) => Played(node, NodePaths.Replica);
 
@@ -98,19 +98,19 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
         return probe;
     }
 
-    protected ContextToken NewContexts() => new(Settings.Cluster.Secret.AsSpan());
+    private protected ContextToken NewContexts() => new(Settings.Cluster.Secret.AsSpan());
 
     // ---- the client's part
 
-    protected GetRequest Get(StorageKey key, QuorumOverrides? options = null, int timeoutMs = 0) =>
+    private protected GetRequest Get(StorageKey key, QuorumOverrides? options = null, int timeoutMs = 0) =>
         new(++_lastId, key, options ?? QuorumOverrides.None, timeoutMs);
 
-    protected PutRequest Put(StorageKey key, string value, QuorumOverrides? options = null, byte[]? context = null, int timeoutMs = 0, bool isForwarded = false) => new(
+    private protected PutRequest Put(StorageKey key, string value, QuorumOverrides? options = null, byte[]? context = null, int timeoutMs = 0, bool isForwarded = false) => new(
         ++_lastId, key, context ?? [], Encoding.UTF8.GetBytes(value), IsDelete: false, WriteId: (ulong)_lastId + 1000, options ?? QuorumOverrides.None, timeoutMs, isForwarded);
 
-    protected void Ask(params ImmutableArray<ClientRequest> requests) => Coordinator.Tell(new ClientBatch(requests), Client);
+    private protected void Ask(params ImmutableArray<ClientRequest> requests) => Coordinator.Tell(new ClientBatch(requests), Client);
 
-    protected T ExpectReply<T>()
+    private protected T ExpectReply<T>()
         where T : ClientReply
     {
         var replies = Client.ExpectMsg<ClientReplies>(Given.Long);
@@ -118,7 +118,7 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
         return Assert.IsType<T>(Assert.Single(replies.Replies));
     }
 
-    protected RequestFailed ExpectFailure(FailureKind kind)
+    private protected RequestFailed ExpectFailure(FailureKind kind)
     {
         var failed = ExpectReply<RequestFailed>();
         Assert.Equal(kind, failed.Kind);
@@ -135,7 +135,7 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
     // ---- the replicas' part
 
     /// <summary>This node's replica (or hint buffer) mints as a real store would.</summary>
-    protected Mint ExpectMint(TestProbe? from = null, bool synced = true)
+    private protected Mint ExpectMint(TestProbe? from = null, bool synced = true)
     {
         var probe = from ?? Replica;
         var batch = probe.ExpectMsg<MintBatch>(Given.Long);
@@ -143,10 +143,10 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
         return Assert.Single(batch.Items).Mint;
     }
 
-    protected Minted MintAll(MintBatch batch, bool synced = true) => new(_engine.WriteAsync(StoreBatches.Mints(batch)).GetAwaiter().GetResult(), synced);
+    private protected Minted MintAll(MintBatch batch, bool synced = true) => new(_engine.WriteAsync(StoreBatches.Mints(batch)).GetAwaiter().GetResult(), synced);
 
     /// <param name="outcome">Null: no answer.</param>
-    protected static WriteItem ExpectWrite(TestProbe probe, WriteOutcome? outcome = WriteOutcome.Synced)
+    private protected static WriteItem ExpectWrite(TestProbe probe, WriteOutcome? outcome = WriteOutcome.Synced)
     {
         var item = Assert.Single(probe.ExpectMsg<WriteBatch>(Given.Long).Items);
         if (outcome is { } said) probe.Reply(new WriteAnswers([said]));
@@ -154,7 +154,7 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
     }
 
     /// <summary>The replica merges as a real store would, on top of what it holds.</summary>
-    protected static WriteItem ExpectMerge(TestProbe probe, MemoryEngine engine)
+    private protected static WriteItem ExpectMerge(TestProbe probe, MemoryEngine engine)
     {
         var batch = probe.ExpectMsg<WriteBatch>(Given.Long);
         probe.Reply(StoreBatches.Outcomes(engine, batch, engine.WriteAsync(StoreBatches.Merges(batch)).GetAwaiter().GetResult()));
@@ -162,12 +162,12 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
     }
 
     /// <param name="answer">Null: no answer.</param>
-    protected static ReadItem ExpectRead(TestProbe probe, VersionSet? answer = null)
+    private protected static ReadItem ExpectRead(TestProbe probe, VersionSet? answer = null)
     {
         var item = Assert.Single(probe.ExpectMsg<ReadBatch>(Given.Long).Items);
         if (answer is not null) probe.Reply(new ReadAnswers([item.DigestOnly ? new ReadAnswer(null, VersionCodec.Digest(item.Key, answer)) : new ReadAnswer(answer, 0)]));
         return item;
     }
 
-    protected static string[] Texts(GetReply reply) => [.. reply.Values.Select(v => Encoding.UTF8.GetString(v.Span)).Order(StringComparer.Ordinal)];
+    private protected static string[] Texts(GetReply reply) => [.. reply.Values.Select(v => Encoding.UTF8.GetString(v.Span)).Order(StringComparer.Ordinal)];
 }

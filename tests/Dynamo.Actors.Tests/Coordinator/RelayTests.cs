@@ -45,7 +45,7 @@ public sealed class RelayTests(Peers peers) : CoordinatorTest(peers)
     [InlineData(FailureKind.NotStored)]
     [InlineData(FailureKind.Overloaded)]
     [InlineData(FailureKind.WrongNode)]
-    public void A_write_that_a_replica_refuses_is_passed_on_to_the_next(FailureKind kind)
+    internal void A_write_that_a_replica_refuses_is_passed_on_to_the_next(FailureKind kind)
     {
         Start(nodes: 4);
         var (n2, n3) = (Played(Given.N2, NodePaths.Coordinator), Played(Given.N3, NodePaths.Coordinator));

@@ -14,7 +14,7 @@ public sealed class ResentConditionTests(Peers peers) : CoordinatorTest(peers)
     [Theory]
     [InlineData(PutCondition.IfAbsent)]
     [InlineData(PutCondition.IfContext)]
-    public async Task The_put_s_own_value_does_not_refuse_it_and_stays_one_value(PutCondition condition)
+    internal async Task The_put_s_own_value_does_not_refuse_it_and_stays_one_value(PutCondition condition)
     {
         Start();
         var n2 = ReplicaOf(Given.N2);

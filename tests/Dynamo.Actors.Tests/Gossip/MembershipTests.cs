@@ -53,7 +53,7 @@ public sealed class MembershipTests : Akka.TestKit.Xunit2.TestKit
     [Theory]
     [InlineData(MemberStatus.Left, "node n2 has left cluster 'dynamo'")]
     [InlineData(MemberStatus.Removed, "node n2 was removed from cluster 'dynamo'")]
-    public void A_gone_node_is_told_so(MemberStatus status, string reason)
+    internal void A_gone_node_is_told_so(MemberStatus status, string reason)
     {
         var gossiper = Start();
         gossiper.Tell(new GossipDelta(N2, Given.State(Given.Member(Given.N2, Nowhere, 1, status)).WithRing(8, epoch: 2), null), _peer);

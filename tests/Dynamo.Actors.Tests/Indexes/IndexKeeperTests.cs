@@ -15,7 +15,7 @@ public sealed class IndexKeeperTests
         await using var cluster = await TestCluster.StartAsync();
         var client = await cluster.ConnectAsync();
         var people =
-            client.Bucket("people", DynamoCodec.WebJson<Person>(), ConflictResolver.LastWriter((Person one) => one.Year));
+            client.Bucket("people", DynamoCodec.Document<Person>(), ConflictResolver.LastWriter((Person one) => one.Year));
         var checks = new ServiceCollection().AddLogging().AddSingleton(client).AddSingleton(people)
             .AddDynamoIndex<Person>("unbuilt", one => [one.City])
             .AddHealthChecks().AddDynamoDeclaredIndex("people", "city").AddDynamoIndex<Person>("unbuilt");

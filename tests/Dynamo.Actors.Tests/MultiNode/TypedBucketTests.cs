@@ -96,7 +96,7 @@ public sealed class TypedBucketTests : MultiNodeTest
     }
 
     private static DynamoBucket<Cart> Carts(DynamoClient client) => client.Bucket(
-        "carts", DynamoCodec.Json(CartJson.Default.Cart), ConflictResolver.Of<Cart>(siblings => new Cart([.. siblings.SelectMany(s => s.Items).Distinct()])));
+        "carts", DynamoCodec.Document<Cart>(CartJson.Default.Options), ConflictResolver.Of<Cart>(siblings => new Cart([.. siblings.SelectMany(s => s.Items).Distinct()])));
 }
 
 internal sealed record Cart(IReadOnlyList<string> Items);

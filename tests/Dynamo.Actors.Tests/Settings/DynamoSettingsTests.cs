@@ -13,15 +13,6 @@ namespace Dynamo.Actors.Tests.Settings;
 public class DynamoSettingsTests
 {
     [Fact]
-    public void A_setting_without_effect_is_named_only_if_it_was_changed()
-    {
-        Assert.Empty(DynamoSettings.ObsoleteIn(DynamoSettings.Reference));
-        Assert.Equal(
-            ["dynamo.storage.recent-bytes no longer has any effect: remove it"],
-            DynamoSettings.ObsoleteIn("dynamo.storage.recent-bytes = 1MiB"));
-    }
-
-    [Fact]
     public void Only_the_name_is_required()
     {
         var settings = Given.Settings();
@@ -32,7 +23,7 @@ public class DynamoSettingsTests
         Assert.Equal(new BucketOptions(new QuorumRules(3, 2, 2), ConflictMode.Siblings, 20), settings.Bucket);
         Assert.Equal(new LimitSettings(new RequestLimits(1024, 1 << 20), 1000, 20_000, 512 << 10, 4 << 20), settings.Limits);
         Assert.Equal(new TimeoutSettings(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(3)), settings.Request);
-        Assert.Equal(new StorageSettings("rocksdb", new SqliteSettings("data", SyncsCommits: true, CommitWrites: 4096, CommitBytes: 8 << 20, RecentBytes: 32 << 20, QueueWrites: 100_000, QueueBytes: 64 << 20)), settings.Storage);
+        Assert.Equal(new StorageSettings("rocksdb", new SqliteSettings("data", SyncsCommits: true, CommitWrites: 4096, CommitBytes: 8 << 20, QueueWrites: 100_000, QueueBytes: 64 << 20)), settings.Storage);
         Assert.Equal(new HintSettings(1_000_000, 1 << 30, 1000, TimeSpan.FromMilliseconds(100)), settings.Hints);
         Assert.Equal(0, settings.RandomSeed);
     }
@@ -133,14 +124,11 @@ public class DynamoSettingsTests
     [InlineData("tombstones.interval", "0s", "'0s'", "a duration from 1ms to 60s")]
     [InlineData("tombstones.batch", "0", "'0'", "a whole number from 1 to 10000")]
     [InlineData("background.target-latency", "0s", "'0s'", "a duration from 1ms to 60s")]
-    [InlineData("background.busy-pause", "2m", "'2m'", "a duration from")]
-    [InlineData("background.work-share", "0", "'0'", "a number from 0.01 to 1")]
     [InlineData("storage.engine", "paper", "'paper'", "rocksdb or sqlite or memory")]
     [InlineData("storage.data-dir", "\"\"", "''", "a folder")]
     [InlineData("storage.durability", "maybe", "'maybe'", "commit or os")]
     [InlineData("storage.commit-writes", "0", "'0'", "a whole number from 1")]
     [InlineData("storage.commit-bytes", "2GiB", "'2GiB'", "a size from 1")]
-    [InlineData("storage.recent-bytes", "0", "'0'", "a size from 1")]
     [InlineData("storage.queue-writes", "0", "'0'", "a whole number from 1 to 10000000")]
     [InlineData("storage.queue-bytes", "0", "'0'", "a size from 1 to 1099511627776 bytes")]
     [InlineData("random-seed", "-7", "'-7'", "a whole number from 0 to 2147483647")]

@@ -90,7 +90,7 @@ public sealed class StorageReplicaTests : Akka.TestKit.Xunit2.TestKit
     [Theory]
     [InlineData(DiskRoom.Full, WriteOutcome.Stored)]
     [InlineData(DiskRoom.DeletesOnly, WriteOutcome.Refused)]
-    public void A_full_store_takes_the_deletes_of_a_batch_whose_puts_it_refuses(DiskRoom room, WriteOutcome ofRepair)
+    internal void A_full_store_takes_the_deletes_of_a_batch_whose_puts_it_refuses(DiskRoom room, WriteOutcome ofRepair)
     {
         var deleted = new Mint(new RecordKey(B), Given.Delete(Pear.Clock), ConflictMode.Siblings)
             .Apply(new(0, Pear), new MintingStore(new StoreId(3), () => 1)).Versions;

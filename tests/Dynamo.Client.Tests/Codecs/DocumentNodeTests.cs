@@ -62,8 +62,7 @@ public sealed class DocumentNodeTests
         FormatException[] errors =
         [
             Assert.Throws<FormatException>(() => DynamoCodec.Document<List<Parcel>>().Decode(json)),
-            Assert.Throws<FormatException>(() => DynamoCodec.WebJson<Parcel>().Decode(withoutLinks)),
-            Assert.Throws<FormatException>(() => DynamoCodec.WebJson<JsonObject>().Decode(withoutLinks)),
+            Assert.Throws<FormatException>(() => DynamoCodec.Document<Parcel>().Decode(withoutLinks)),
         ];
 
         Assert.All(errors, error => Assert.Contains($"'{stored}' and '{added}'", error.Message, StringComparison.Ordinal));

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Dynamo.Client.Typed;
 
@@ -22,33 +21,6 @@ public sealed class LiveValueTests
     };
 
     public static TheoryData<string> ChangeNames => [.. Changes.Keys];
-
-    [Theory]
-    [MemberData(nameof(ChangeNames))]
-    public void The_old_codecs_store_the_snapshot(string change)
-    {
-        IDynamoCodec<Stats>[] codecs =
-            [DynamoCodec.WebJson<Stats>(), DynamoCodec.Json<Stats>(new JsonSerializerOptions())];
-        foreach (var codec in codecs)
-        {
-            var read = codec.Decode(codec.Encode(Stats.ChangedBy(Changes[change])));
-
-            Assert.Equivalent(Stats.ChangedBy(null).Hits.ToDictionary(), read.Hits.ToDictionary(), strict: true);
-            Assert.Equal([1, 2], read.Recent);
-        }
-    }
-
-    [Theory]
-    [MemberData(nameof(ChangeNames))]
-    public void A_change_hides_no_loss_in_another_member(string change)
-    {
-        var options = new JsonSerializerOptions { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
-        var stats = Stats.ChangedBy(Changes[change]);
-        stats.IsOn = false;
-
-        var refusal = Assert.Throws<NotSupportedException>(() => DynamoCodec.WebJson<Stats>(options).Encode(stats));
-        Assert.Contains("Stats.isOn", refusal.Message, StringComparison.Ordinal);
-    }
 
     [Theory]
     [MemberData(nameof(ChangeNames))]
@@ -79,21 +51,6 @@ public sealed class LiveValueTests
         Assert.StartsWith("the write would lose Traced._trace", refusal.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void A_sequence_that_can_be_read_only_once_hides_no_loss()
-    {
-        var options = new JsonSerializerOptions { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
-        var codec = DynamoCodec.WebJson<IEnumerable<Stats>>(options);
-
-        Assert.Equal(2, codec.Decode(codec.Encode(Drain(new([Stats.ChangedBy(null), new()])))).Count());
-        Assert.Throws<NotSupportedException>(() => codec.Encode(Drain(new([new(), new() { IsOn = false }]))));
-
-        static IEnumerable<Stats> Drain(Queue<Stats> queue)
-        {
-            while (queue.TryDequeue(out var stats)) yield return stats;
-        }
-    }
-
     private sealed class Stats : IJsonOnSerialized
     {
         private Action<Stats>? _change;
@@ -101,8 +58,6 @@ public sealed class LiveValueTests
         public ConcurrentDictionary<string, long> Hits { get; init; } = [];
 
         public ConcurrentQueue<int> Recent { get; init; } = [];
-
-        public bool IsOn { get; set; } = true;
 
         // With it, no copy writes the bytes of its original.
         [Derived]

@@ -27,8 +27,6 @@ public sealed class SummerTimeTests : IDisposable
             DynamoCodec.Document<Trial>(),
             DynamoCodec.Document<Trial>(options),
             DynamoCodec.Document<Trial>(JsonSerializerOptions.Default, comparedByJson: [typeof(Trial)]),
-            DynamoCodec.WebJson<Trial>(),
-            DynamoCodec.Json<Trial>(JsonSerializerOptions.Default),
         ];
         var trial = new Trial(Skipped, Skipped, [Skipped], new() { [Skipped] = 1 });
 
@@ -48,17 +46,15 @@ public sealed class SummerTimeTests : IDisposable
         var plan = new Plan { Ends = default };
 
         Assert.Throws<NotSupportedException>(() => DynamoCodec.Document<Plan>(options).Encode(plan));
-        Assert.Throws<NotSupportedException>(() => DynamoCodec.WebJson<Plan>(options).Encode(plan));
     }
 
     [LinuxFact]
     public void A_converter_in_the_options_may_remove_itself_and_delegate()
     {
         var options = new JsonSerializerOptions { Converters = { new DelegatingConverter() } };
-        IDynamoCodec<Plan>[] codecs = [DynamoCodec.WebJson<Plan>(options), DynamoCodec.Document<Plan>(options)];
+        var codec = DynamoCodec.Document<Plan>(options);
 
-        foreach (var codec in codecs)
-            Assert.Equal(Skipped.ToUniversalTime(), codec.Decode(codec.Encode(new())).Ends.ToUniversalTime());
+        Assert.Equal(Skipped.ToUniversalTime(), codec.Decode(codec.Encode(new())).Ends.ToUniversalTime());
     }
 
     private static void SetZone(string? zone)

@@ -14,11 +14,11 @@ public sealed class ResentUpdateTests
     private static readonly RecordKey Key = new(StorageKey.Of("k"));
     private static readonly Field Count = new("f", DataKind.Counter);
 
-    public static TheoryData<DataKind> Kinds => [.. Enum.GetValues<DataKind>()];
+    public static TheoryData<object> Kinds => [.. Enum.GetValues<DataKind>()];
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_hidden_copy_does_not_undo_a_delete_in_any_order_of_merges(DataKind kind)
+    internal void A_hidden_copy_does_not_undo_a_delete_in_any_order_of_merges(DataKind kind)
     {
         var before = Apply(VersionSet.Empty, 1, 10, Add(kind));
         var hidden = Apply(Apply(before, 1, 11, Add(kind)), 1, 12, Add(kind));
@@ -31,7 +31,7 @@ public sealed class ResentUpdateTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_copy_that_arrives_after_the_delete_is_not_applied(DataKind kind)
+    internal void A_copy_that_arrives_after_the_delete_is_not_applied(DataKind kind)
     {
         var acknowledged = Apply(VersionSet.Empty, 2, 11, Add(kind));
 
@@ -43,7 +43,7 @@ public sealed class ResentUpdateTests
     [InlineData(DataKind.Flag)]
     [InlineData(DataKind.Register)]
     [InlineData(DataKind.Map)]
-    public void A_hidden_copy_does_not_undo_a_later_update(DataKind kind)
+    internal void A_hidden_copy_does_not_undo_a_later_update(DataKind kind)
     {
         var before = Apply(VersionSet.Empty, 1, 10, Add(kind));
         var hidden = Apply(before, 1, 11, Add(kind), nowMs: 9000);
@@ -54,7 +54,7 @@ public sealed class ResentUpdateTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void Copies_that_were_applied_in_opposite_orders_do_not_cancel_out(DataKind kind)
+    internal void Copies_that_were_applied_in_opposite_orders_do_not_cancel_out(DataKind kind)
     {
         var one = Apply(Apply(VersionSet.Empty, 1, 11, Add(kind)), 1, 12, Add(kind));
         var other = Apply(Apply(VersionSet.Empty, 2, 12, Add(kind)), 2, 11, Add(kind));
@@ -75,7 +75,7 @@ public sealed class ResentUpdateTests
     [InlineData(DataKind.Counter)]
     [InlineData(DataKind.Set)]
     [InlineData(DataKind.Map)]
-    public void A_hidden_copy_above_an_unseen_update_stays_deleted(DataKind kind)
+    internal void A_hidden_copy_above_an_unseen_update_stays_deleted(DataKind kind)
     {
         var unseen = Apply(VersionSet.Empty, 1, 10, AddAnother(kind));
         var (hidden, acknowledged) = (Apply(unseen, 1, 11, Add(kind)), Apply(VersionSet.Empty, 2, 11, Add(kind)));
@@ -92,7 +92,7 @@ public sealed class ResentUpdateTests
     [Theory]
     [InlineData(DataKind.Register)]
     [InlineData(DataKind.Flag)]
-    public void A_hidden_copy_that_replaced_an_unseen_update_stays_deleted(DataKind kind)
+    internal void A_hidden_copy_that_replaced_an_unseen_update_stays_deleted(DataKind kind)
     {
         var hidden = Apply(Apply(VersionSet.Empty, 1, 10, Undo(kind)), 1, 11, Add(kind));
         var acknowledged = Apply(VersionSet.Empty, 2, 11, Add(kind));
@@ -115,7 +115,7 @@ public sealed class ResentUpdateTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_context_carries_unsettled_updates_to_a_store_that_never_held_them(DataKind kind)
+    internal void A_context_carries_unsettled_updates_to_a_store_that_never_held_them(DataKind kind)
     {
         var (hidden, acknowledged) = (Apply(VersionSet.Empty, 1, 11, Add(kind)), Apply(VersionSet.Empty, 2, 11, Add(kind)));
         using var tokens = new ContextToken("secret"u8);

@@ -84,7 +84,7 @@ public sealed class DisasterModelTests
     [Theory]
     [InlineData(FeatureLevel.V080)]
     [InlineData(FeatureLevel.V090)]
-    public void Volumes_that_meet_a_founding_of_empty_stores_show_a_possible_loss(FeatureLevel ofVolumes)
+    internal void Volumes_that_meet_a_founding_of_empty_stores_show_a_possible_loss(FeatureLevel ofVolumes)
     {
         var volumes = Boot(Founded with { Header = new(ofVolumes, Founding) }, ClusterState.Empty);
         var empties = Boot(Founded.With(new ClusterHeader(FeatureLevel.V090, Founding + 1)), ClusterState.Empty);

@@ -23,7 +23,7 @@ public sealed class AdmissionTests
     [InlineData("one", "secret", 1, Refusal.OtherProtocol)]
     [InlineData("one", "another", 1, Refusal.OtherProtocol)]
     [InlineData("one", "secret", 3, null)]
-    public void A_peer_of_another_cluster_secret_or_an_old_protocol_is_refused(string cluster, string secret, int protocol, Refusal? refused) =>
+    internal void A_peer_of_another_cluster_secret_or_an_old_protocol_is_refused(string cluster, string secret, int protocol, Refusal? refused) =>
         Assert.Equal(refused, _admission.WhyNot(Origin(B, cluster, secret, protocol: protocol), isAnswer: true, Two));
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class AdmissionTests
     [InlineData(NameClaim.Member, 6, NameClaim.Member, 5, false)]
     [InlineData(NameClaim.Begun, 5, NameClaim.Begun, 6, true)]
     [InlineData(NameClaim.Member, 5, NameClaim.Member, 5, true)] // The address decides.
-    public void Of_two_live_nodes_with_one_name_exactly_one_goes(NameClaim claim, long incarnation, NameClaim othersClaim, long othersIncarnation, bool goes)
+    internal void Of_two_live_nodes_with_one_name_exactly_one_goes(NameClaim claim, long incarnation, NameClaim othersClaim, long othersIncarnation, bool goes)
     {
         var (own, other) = (Of(A) with { Incarnation = incarnation }, Of(A) with { Incarnation = othersIncarnation, Address = new NodeAddress("z", 1) });
         Assert.Equal(goes, new NameHolder(other.Address, othersIncarnation, othersClaim).Outranks(own, claim));

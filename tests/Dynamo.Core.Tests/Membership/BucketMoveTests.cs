@@ -50,7 +50,7 @@ public sealed class BucketMoveTests
     [Theory]
     [InlineData(FeatureLevel.V050, 0)]
     [InlineData(FeatureLevel.V060, 1)]
-    public void Moves_are_gossiped_with_their_buckets_once_the_level_is_raised(FeatureLevel level, int sent)
+    internal void Moves_are_gossiped_with_their_buckets_once_the_level_is_raised(FeatureLevel level, int sent)
     {
         var view = new ClusterView(Nodes[0], Adopted(Start, WithN(Start, 1).With(new ClusterHeader(level))), []);
         Assert.Equal(sent, GossipDigest.Difference(view.Gossiped, GossipDigest.MarksOf(Start)).BucketTable.LastMoves.Count);

@@ -36,7 +36,7 @@ public sealed class FeatureLevelTests
     [InlineData(V0150, 1, false, false, null)] // The peer has restarted since its vote.
     [InlineData(V0150, 2, true, false, null)]
     [InlineData(V0150, 2, false, true, null)]
-    public void The_level_rises_when_all_accept_it(FeatureLevel vote, long incarnation, bool isDown, bool isHeld, FeatureLevel? level)
+    internal void The_level_rises_when_all_accept_it(FeatureLevel vote, long incarnation, bool isDown, bool isHeld, FeatureLevel? level)
     {
         var votes = new LevelVotes(isHeld, isNew: false);
         votes.Heard(Vote(vote) with { Incarnation = incarnation }, Upgraded);

@@ -110,7 +110,7 @@ public sealed class GossiperRulesTests
     [Theory]
     [InlineData(ChangeKind.Join, ChangeKind.ForceRemove)]
     [InlineData(ChangeKind.ForceRemove, ChangeKind.Join)]
-    public void A_plan_that_all_members_know_of_is_not_replaced_by_another_whatever_its_id(ChangeKind won, ChangeKind lost)
+    internal void A_plan_that_all_members_know_of_is_not_replaced_by_another_whatever_its_id(ChangeKind won, ChangeKind lost)
     {
         var (c, d) = (new NodeId("c"), new NodeId("d"));
         var three = Two.With(Of(c)).With(RingVersion.Founding(HashRing.Founding([A, B, c], 8, 3))).With(Of(d) with { Status = MemberStatus.Joining });

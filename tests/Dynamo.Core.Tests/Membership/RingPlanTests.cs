@@ -39,7 +39,7 @@ public sealed class RingPlanTests
     [Theory]
     [InlineData(ChangeKind.Leave)]
     [InlineData(ChangeKind.ForceRemove)]
-    public void Fewer_than_N_remaining_nodes_all_receive_from_level_0_9_on(ChangeKind change)
+    internal void Fewer_than_N_remaining_nodes_all_receive_from_level_0_9_on(ChangeKind change)
     {
         var (old, current) = (Shrunk(FeatureLevel.V080), Shrunk(FeatureLevel.V090));
 
@@ -102,7 +102,7 @@ public sealed class RingPlanTests
     [InlineData(ChangeKind.Leave)]
     [InlineData(ChangeKind.ForceRemove)]
     [InlineData(ChangeKind.Replace)]
-    public void Nothing_of_the_losing_plan_is_done(ChangeKind kind)
+    internal void Nothing_of_the_losing_plan_is_done(ChangeKind kind)
     {
         var (join, other) = (Staging.Stage(Three, D, ChangeKind.Join, null), Staging.Stage(Three, A, kind, kind == ChangeKind.Replace ? D : null));
         var (x, y) = (Plan(join).Commit(join, B, _ => true), Plan(other).Commit(other, C, _ => true));

@@ -17,13 +17,13 @@ public sealed class DiskRoomTests
     [InlineData(DiskRoom.Full, 115, DiskRoom.Low)]
     [InlineData(DiskRoom.Full, 70, DiskRoom.DeletesOnly)]
     [InlineData(DiskRoom.Enough, 30, DiskRoom.Exhausted)]
-    public void The_room_follows_the_free_space(DiskRoom before, long free, DiskRoom after) =>
+    internal void The_room_follows_the_free_space(DiskRoom before, long free, DiskRoom after) =>
         Assert.Equal(after, before.Next(free, reserveBytes: 100, storeBytes: 1000));
 
     [Theory]
     [InlineData(0, DiskRoom.Enough)]
     [InlineData(1000, DiskRoom.Exhausted)]
-    public void A_file_system_without_free_space_is_full_only_if_it_has_a_size(long totalBytes, DiskRoom room) =>
+    internal void A_file_system_without_free_space_is_full_only_if_it_has_a_size(long totalBytes, DiskRoom room) =>
         Assert.Equal(room, DiskRoom.Enough.Next(DiskRoomRules.SpaceOf(totalBytes, 0).FreeBytes, 100, 1000));
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class DiskRoomTests
     [InlineData(DiskRoom.DeletesOnly, 1, "delete drop")]
     [InlineData(DiskRoom.Exhausted, 1000, "delete drop")]
     [InlineData(DiskRoom.Exhausted, 1, "drop")]
-    public void Writes_that_free_space_are_the_last_to_be_refused(DiskRoom room, int valueBytes, string admitted)
+    internal void Writes_that_free_space_are_the_last_to_be_refused(DiskRoom room, int valueBytes, string admitted)
     {
         var (key, held) = (new RecordKey(StorageKey.Of("a")), Given.Value(new string('x', valueBytes), 1));
         (string Name, Mutation Mutation)[] writes =

@@ -39,7 +39,7 @@ public sealed class TestAuthority : IDisposable
 
     public string RevokedFile => At("revoked.pem");
 
-    public FileContent Revoked => new(RevokedFile, File.ReadAllBytes(RevokedFile));
+    internal FileContent Revoked => new(RevokedFile, File.ReadAllBytes(RevokedFile));
 
     /// <summary>The certificate that a name has now.</summary>
     public X509Certificate2 CertificateOf(string name) => X509CertificateLoader.LoadPkcs12FromFile(At(name), "");

@@ -6,7 +6,7 @@ using Akka.Serialization;
 namespace Dynamo.Remoting.Tests.Support;
 
 /// <summary>Strings and numbers as messages that take the shorter way, between systems that have <see cref="DirectRefProvider"/>.</summary>
-public sealed class TextSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system), IDirectSerializer
+internal sealed class TextSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system), IDirectSerializer
 {
     public const string Hocon = """
         akka.actor {

@@ -82,14 +82,14 @@ public sealed class GossipNode
 
     public ulong StateHash { get; private set; }
 
-    public ClusterView? View { get; private set; }
+    internal ClusterView? View { get; private set; }
 
     /// <summary>Every node that it believed unreachable since <see cref="Forget"/>.</summary>
     public HashSet<NodeId> Doubted { get; } = [];
 
     public IActorRef Gossiper { get; private set; } = ActorRefs.Nobody;
 
-    public void Save(ClusterState known) => SavedState.SaveAsync(_engine, known);
+    internal void Save(ClusterState known) => SavedState.SaveAsync(_engine, known);
 
     public void Forget() => Doubted.Clear();
 

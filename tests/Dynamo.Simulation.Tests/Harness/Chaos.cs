@@ -124,7 +124,7 @@ public sealed class Chaos
     public bool TryLose(NodeId node) => _losses.TryLose(node);
 
     /// <inheritdoc cref="LossBudget.MayHaveLostMajority"/>
-    public bool MayHaveLostMajority(string bucket, StorageKey? key) => _losses.MayHaveLostMajority(bucket, key);
+    internal bool MayHaveLostMajority(string bucket, StorageKey? key) => _losses.MayHaveLostMajority(bucket, key);
 
     public void Begin()
     {

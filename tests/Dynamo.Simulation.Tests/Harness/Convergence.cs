@@ -21,7 +21,7 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
     public Site? Site { get; init; }
 
     /// <summary>The copy of the first primary.</summary>
-    public VersionSet SetOf(Key key) => SetAt(cluster.PrimariesOf(key.Stored)[0], key.Stored);
+    internal VersionSet SetOf(Key key) => SetAt(cluster.PrimariesOf(key.Stored)[0], key.Stored);
 
     /// <summary>The reasons why the cluster has not converged. Lazy, with the cheap checks first.</summary>
     public IEnumerable<string> Obstacles()

@@ -24,7 +24,7 @@ internal sealed class IndexStage
     {
         _stage = stage;
         _customers = (finder ?? stage.Consumer).Bucket(
-            Bucket, DynamoCodec.WebJson<Customer>(), ConflictResolver.LastWriter((Customer one) => one.Orders));
+            Bucket, DynamoCodec.Document<Customer>(), ConflictResolver.LastWriter((Customer one) => one.Orders));
         if (isDeclared) stage.Cluster.Finish(stage.Admin.DeclareIndexAsync(stage.Contact, Bucket, Name, Declaration, Limit));
         else _function = _customers.Index(Name, one => [new IndexTerm(one.City, DynamoSortKey.FromNumber(one.Orders))]);
     }

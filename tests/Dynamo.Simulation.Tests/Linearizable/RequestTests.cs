@@ -20,7 +20,7 @@ public sealed class RequestTests
     {
         var buckets = Enumerable.Range(0, 4)
             .Select(
-                i => stage.Cluster.Client($"c{i}", resendsPuts: false).Bucket(Bucket, DynamoCodec.WebJson<int>())).ToArray();
+                i => stage.Cluster.Client($"c{i}", resendsPuts: false).Bucket(Bucket, DynamoCodec.Document<int>())).ToArray();
         foreach (var bucket in buckets) stage.Await(bucket.GetAsync("sum"));
 
         stage.Cluster.Finish(

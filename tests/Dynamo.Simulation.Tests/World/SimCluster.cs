@@ -32,7 +32,7 @@ public sealed record SimOptions(int Nodes = 5, int Spares = 0, int Partitions = 
     public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(8);
 
     /// <summary>What every node measures.</summary>
-    public IdleProcessors Processors { get; init; } = new(Idle: 2, All: 2);
+    internal IdleProcessors Processors { get; init; } = new(Idle: 2, All: 2);
 
     /// <summary>Settings that win over the simulation's own.</summary>
     public string LastOverrides { get; init; } = "";
@@ -98,7 +98,7 @@ public sealed class SimCluster : IDisposable
     public string Name => _options.ClusterName ?? (_options.Site == "" ? "sim" : _options.Site);
 
     /// <summary>The merged cluster state of all running nodes.</summary>
-    public ClusterState State
+    internal ClusterState State
     {
         get
         {
@@ -120,7 +120,7 @@ public sealed class SimCluster : IDisposable
 
     /// <summary>Under the serving ring and the bucket's current N.</summary>
     /// <param name="state">Null: <see cref="State"/>.</param>
-    public SimNode[] PrimariesOf(StorageKey key, ClusterState? state = null)
+    internal SimNode[] PrimariesOf(StorageKey key, ClusterState? state = null)
     {
         state ??= State;
         var (ring, n) = (state.Ring.Serving, state.ReplicasOf(key, Shape.Default));
@@ -351,10 +351,10 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
     public TimeSpan RequestTimeout { get; set; }
 
     /// <summary>Null until the first start.</summary>
-    public SimEngine? Engine { get; set; }
+    internal SimEngine? Engine { get; set; }
 
     /// <summary>The cluster's state as its store has it. Judges ask far more often than it changes.</summary>
-    public ClusterState State
+    internal ClusterState State
     {
         get
         {

@@ -99,10 +99,10 @@ public sealed class SimDisk(Random random, TimeSpan maxCopyAge) : IBackend, ICom
     public bool IsFull { get; set; }
 
     /// <summary>Scans of the summaries fail at the key with this token, as at a damaged block.</summary>
-    public Token? DamagedSummaries { get; set; }
+    internal Token? DamagedSummaries { get; set; }
 
     /// <summary>Other files have taken the disk down to the store's reserve.</summary>
-    public DiskRoom Room { get; set; }
+    internal DiskRoom Room { get; set; }
 
     /// <inheritdoc cref="SimOptions.IsVolatile"/>
     public bool IsVolatile { get; init; }
@@ -121,13 +121,15 @@ public sealed class SimDisk(Random random, TimeSpan maxCopyAge) : IBackend, ICom
     public bool TakesWrites => !IsFull && !IsHung && Room < DiskRoom.Full;
 
     /// <summary>The truth for the oracle: all that this disk has ever lost, or may have lost without a trace.</summary>
-    public List<KeyRange> Losses { get; } = [];
+    internal List<KeyRange> Losses { get; } = [];
 
     /// <summary>For the oracle too: every write that this disk's own records have ever covered.</summary>
-    public Dictionary<StorageKey, CausalContext> EverHeld { get; } = [];
+    internal Dictionary<StorageKey, CausalContext> EverHeld { get; } = [];
 
     /// <summary>The machine's memory, which outlives a process.</summary>
-    public (StoreId Store, long Commit)? Last
+    (StoreId Store, long Commit)? ICommitWitness.Last { get => Last; set => Last = value; }
+
+    internal (StoreId Store, long Commit)? Last
     {
         get => Mutation.HasFlag(StorageMutation.EveryCrashLosesTail) ? null : field;
         set;
@@ -150,7 +152,7 @@ public sealed class SimDisk(Random random, TimeSpan maxCopyAge) : IBackend, ICom
         return _isMarkedCopy;
     }
 
-    public StoreId NewId()
+    internal StoreId NewId()
     {
         var keeps = Mutation.HasFlag(StorageMutation.ReusesStoreId)
             || (_hasFailed && Mutation.HasFlag(StorageMutation.KeepsIdAfterFailedCommit));
@@ -168,7 +170,7 @@ public sealed class SimDisk(Random random, TimeSpan maxCopyAge) : IBackend, ICom
     }
 
     /// <summary>A record becomes unreadable, until the store has rewritten its range.</summary>
-    public void Damage(StorageKey key)
+    internal void Damage(StorageKey key)
     {
         if (_damage is not null) return;
         var row = RowKeys.Of(new RecordKey(key));

@@ -8,7 +8,7 @@ using Dynamo.Storage.Store;
 namespace Dynamo.Simulation.Tests.World;
 
 /// <summary>The shipped store on a simulated disk, committing in virtual time.</summary>
-public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommits)
+internal sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommits)
     : ReplicaStore(
         disk, Options(process, disk, syncsCommits), writer => new Driver(writer, process, disk, syncsCommits),
         new SimReads(process, disk)),

@@ -12,7 +12,7 @@ using Dynamo.Remoting;
 namespace Dynamo.Simulation.Tests.World;
 
 /// <summary>The product's serializer, which shows the world what arrives, and tampers with it when a rule is to be broken. Messages within a node do not pass through it.</summary>
-public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSerializer
+internal sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSerializer
 {
     private readonly DynamoSerializer _real;
     private readonly SimProcess _process;

@@ -46,7 +46,7 @@ internal sealed class GeneratedModel
     /// <summary>Whether its contracts come from the source generator, and not from reflection.</summary>
     public bool HasContext { get; }
 
-    /// <summary>Which old codec stores it: WebJson, or else Json.</summary>
+    /// <summary>Which codec of 0.14.0 has stored it: WebJson, or else Json.</summary>
     public bool UsesWebJson { get; }
 
     /// <summary>Whether the document codec must keep it. Without such models, a codec could pass by refusing all.</summary>

@@ -5,7 +5,7 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Client.Tests.Codecs.Generated;
 
-/// <summary>Compiles generated models, and the codecs of earlier releases from git, into one assembly.</summary>
+/// <summary>Compiles generated models into one assembly.</summary>
 internal static class ModelCompiler
 {
     /// <summary>The types that the models use.</summary>
@@ -104,15 +104,11 @@ internal static class ModelCompiler
     /// <summary>The class that holds the source-generated contracts.</summary>
     public const string Context = "ModelContext";
 
-    /// <summary>The namespace of a release's codecs.</summary>
-    public static string NamespaceOf(string commit) => $"Release_{commit}";
-
-    public static async Task<byte[]> CompileAsync(IReadOnlyList<GeneratedModel> models, IEnumerable<string> commits)
+    public static async Task<byte[]> CompileAsync(IReadOnlyList<GeneratedModel> models)
     {
         using var folder = new TempFolder();
         await File.WriteAllTextAsync(folder.At("Support.cs"), Support);
         await File.WriteAllTextAsync(folder.At("Models.cs"), SourceOf(models));
-        foreach (var commit in commits) await CopyCodecsAsync(commit, folder);
         await File.WriteAllTextAsync(folder.At("Models.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
@@ -145,21 +141,7 @@ internal static class ModelCompiler
         return source.AppendLine($"public partial class {Context} : JsonSerializerContext;").ToString();
     }
 
-    // The JSON codecs of a release need nothing else of the client.
-    private static async Task CopyCodecsAsync(string commit, TempFolder folder)
-    {
-        var tree = $"{commit}:Dynamo.Client/Typed";
-        var names = (await RunAsync("git", "ls-tree", "--full-tree", "--name-only", tree)).Split('\n');
-        foreach (var name in names.Where(name => name == "DynamoCodec.cs" || name.StartsWith("Json", StringComparison.Ordinal)))
-        {
-            var source = await RunAsync("git", "show", $"{tree}/{name}");
-            var moved = source.Replace(
-                "namespace Dynamo.Client.Typed;", $"namespace {NamespaceOf(commit)};", StringComparison.Ordinal);
-            await File.WriteAllTextAsync(folder.At($"{commit}.{name}"), moved);
-        }
-    }
-
-    private static async Task<string> RunAsync(string program, params string[] arguments)
+    private static async Task RunAsync(string program, params string[] arguments)
     {
         using var process = Process.Start(new ProcessStartInfo(program, arguments)
         {
@@ -172,6 +154,5 @@ internal static class ModelCompiler
         var output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
         Assert.True(process.ExitCode == 0, $"{program} {string.Join(' ', arguments)} failed: {output}{await errors}");
-        return output;
     }
 }

@@ -22,14 +22,11 @@ internal enum Verdict
 
 /// <param name="Verdict">What the codec did.</param>
 /// <param name="Detail">The exception, or the expected and the actual state.</param>
-/// <param name="Document">The bytes of the first write, if the model was kept.</param>
-internal sealed record Outcome(Verdict Verdict, string Detail = "", ReadOnlyMemory<byte> Document = default);
+internal sealed record Outcome(Verdict Verdict, string Detail = "");
 
-/// <summary>Runs one compiled model through codecs. The model prints its own state, so no codec judges itself.</summary>
+/// <summary>Runs one compiled model through the document codec. The model prints its own state, so no codec judges itself.</summary>
 internal sealed class ModelTrial
 {
-    private readonly GeneratedModel _model;
-    private readonly Assembly _assembly;
     private readonly Type _type;
     private readonly JsonSerializerOptions _options;
     private readonly string _blankState;
@@ -38,8 +35,6 @@ internal sealed class ModelTrial
 
     public ModelTrial(GeneratedModel model, Assembly assembly)
     {
-        _model = model;
-        _assembly = assembly;
         _type = assembly.GetType(model.Name, throwOnError: true)!;
         _options = model.NewOptions();
         _options.TypeInfoResolver = model.HasContext
@@ -54,26 +49,14 @@ internal sealed class ModelTrial
         _secondState = StateOf(control);
     }
 
-    public Func<object> Document => () => MakeCodec(typeof(DynamoCodec), "Document", _options, typeof(JsonSerializerOptions));
-
-    /// <summary>The model's old codec, WebJson or Json.</summary>
-    /// <param name="commit">The release; null for today's code.</param>
-    public Func<object> OldCodec(string? commit) => () =>
-    {
-        var codecs = commit is null
-            ? typeof(DynamoCodec)
-            : _assembly.GetType($"{ModelCompiler.NamespaceOf(commit)}.DynamoCodec")!;
-        return MakeCodec(codecs, _model.UsesWebJson ? "WebJson" : "Json", _options.GetTypeInfo(_type), typeof(JsonTypeInfo<>));
-    };
-
     /// <summary>Writes the model, reads it, changes it through its own method, writes it and reads it again.</summary>
-    public Outcome Run(Func<object> makeCodec)
+    public Outcome Run()
     {
         var value = NewValue();
         var verdictIfThrown = Verdict.Refused;
         try
         {
-            var codec = makeCodec();
+            var codec = MakeCodec(_options);
             var first = Encode(codec, value);
             verdictIfThrown = Verdict.Unreadable;
             var read = Decode(codec, first);
@@ -84,7 +67,7 @@ internal sealed class ModelTrial
             verdictIfThrown = Verdict.Refused;
             var second = Encode(codec, read);
             verdictIfThrown = Verdict.Unreadable;
-            return LossIn(Decode(codec, second), _secondState) ?? new Outcome(Verdict.Kept, Document: first);
+            return LossIn(Decode(codec, second), _secondState) ?? new Outcome(Verdict.Kept);
         }
         catch (Exception e)
         {
@@ -92,22 +75,33 @@ internal sealed class ModelTrial
         }
     }
 
-    /// <summary>Reads the document that another codec has written.</summary>
-    public Outcome Read(Func<object> makeCodec, ReadOnlyMemory<byte> document)
+    /// <summary>Reads and rewrites a document that a codec of 0.14.0 has written, after the upgrade step.</summary>
+    /// <param name="document">The stored JSON.</param>
+    /// <param name="state">The state that this codec has read from it.</param>
+    /// <param name="keepsNames">The codec was Json, which writes the members' own names.</param>
+    public Outcome Upgrade(byte[] document, string state, bool keepsNames)
     {
         Call(_type, "Reset", null);
+        var options = new JsonSerializerOptions(_options) { PropertyNamingPolicy = keepsNames ? new DeclaredNames() : null };
         var verdictIfThrown = Verdict.Refused;
         try
         {
-            var codec = makeCodec();
+            var codec = MakeCodec(options);
             verdictIfThrown = Verdict.Unreadable;
-            return LossIn(Decode(codec, document), _firstState) ?? new Outcome(Verdict.Kept);
+            var read = Decode(codec, document);
+            if (LossIn(read, state) is { } loss) return loss;
+            verdictIfThrown = Verdict.Refused;
+            var missing = NamesIn(document).Except(NamesIn(Encode(codec, read))).FirstOrDefault();
+            return missing is null ? new Outcome(Verdict.Kept) : new Outcome(Verdict.Lost, $"the field {missing} is gone");
         }
         catch (Exception e)
         {
             return new Outcome(verdictIfThrown, $"{e.GetType().Name}: {e.Message}");
         }
     }
+
+    private static IEnumerable<string> NamesIn(ReadOnlyMemory<byte> document) =>
+        JsonElement.Parse(document.Span).EnumerateObject().Select(field => field.Name);
 
     private static object? Call(Type type, string method, object? target, params object[] arguments) =>
         type.GetMethod(method)!.Invoke(target, BindingFlags.DoNotWrapExceptions, null, arguments, null);
@@ -118,11 +112,10 @@ internal sealed class ModelTrial
     private static object Decode(object codec, ReadOnlyMemory<byte> document) =>
         Call(codec.GetType(), "Decode", codec, document)!;
 
-    private object MakeCodec(Type codecs, string name, object argument, Type parameter) => codecs.GetMethods()
-        .Where(method => method.Name == name)
-        .Single(method => method.GetParameters() is [var only] && only.ParameterType.Name == parameter.Name)
+    private object MakeCodec(JsonSerializerOptions options) => typeof(DynamoCodec)
+        .GetMethod(nameof(DynamoCodec.Document), [typeof(JsonSerializerOptions)])!
         .MakeGenericMethod(_type)
-        .Invoke(null, BindingFlags.DoNotWrapExceptions, null, [argument], null)!;
+        .Invoke(null, BindingFlags.DoNotWrapExceptions, null, [options], null)!;
 
     private object NewValue()
     {

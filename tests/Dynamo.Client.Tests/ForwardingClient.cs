@@ -1,9 +1,10 @@
 using Dynamo.Client.DataTypes;
+using Dynamo.Client.Indexes;
 
 namespace Dynamo.Client.Tests;
 
-/// <summary>Forwards the members that the interface had in 0.11.0. Never add one.</summary>
-internal class Decorator0110(IDynamoClient inner) : IDynamoClient
+/// <summary>Forwards every member, as an application's decorator does.</summary>
+internal class ForwardingClient(IDynamoClient inner) : IDynamoClient
 {
     Task<GetResult> IDynamoClient.GetAsync(
         DynamoKey key, RequestSettings? settings, CancellationToken cancellation) =>
@@ -101,4 +102,11 @@ internal class Decorator0110(IDynamoClient inner) : IDynamoClient
     IAsyncEnumerable<FeedPage> IDynamoClient.WatchAsync(
         DynamoWatch watch, RequestSettings? settings, CancellationToken cancellation) =>
         inner.WatchAsync(watch, settings, cancellation);
+
+    Task<DeclaredIndexPage> IDynamoClient.FindPageAsync(
+        string bucket, string index, IndexQuery query, string token, CancellationToken cancellation) =>
+        inner.FindPageAsync(bucket, index, query, token, cancellation);
+
+    Task<IndexStatus> IDynamoClient.IndexStatusAsync(string bucket, string index, CancellationToken cancellation) =>
+        inner.IndexStatusAsync(bucket, index, cancellation);
 }

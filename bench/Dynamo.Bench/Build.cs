@@ -1,7 +1,6 @@
-using Dynamo.Bench.Load;
 using Dynamo.Bench.Product;
 
-namespace Dynamo.Bench.Compare;
+namespace Dynamo.Bench;
 
 /// <param name="Path">The folder that contains the build's `dynamo`.</param>
 internal sealed record Build(string? Label, string Path)
@@ -29,7 +28,7 @@ internal sealed record Build(string? Label, string Path)
     public static IReadOnlyList<Build> ParseAll(string? text)
     {
         if (text is null) return Default;
-        var builds = CompareCommand.List("--dynamo", text, Parse);
+        var builds = BenchOptions.List("--dynamo", text, Parse);
         return builds.DistinctBy(build => build.Label).Count() == builds.Length
             ? builds : throw new UsageException($"--dynamo {text}: two builds have the same label");
     }
@@ -45,9 +44,3 @@ internal sealed record Build(string? Label, string Path)
         return new Build(label, folder);
     }
 }
-
-/// <param name="Seconds">Seconds per measurement.</param>
-/// <param name="WarmUp">Seconds of warm-up per system, before the first measurement.</param>
-internal sealed record CompareOptions(
-    IReadOnlyList<string> Systems, IReadOnlyList<Operation> Operations, IReadOnlyList<int> InFlight,
-    int Rounds, int Seconds, int WarmUp, int ValueBytes, IReadOnlyList<Build> Builds);
