@@ -44,7 +44,7 @@ public sealed class ClusterBackup(
     public bool TrustsParts { get; init; }
 
     /// <exception cref="BackupException">
-    /// The target cannot be used, or too many replicas are missing or incomplete. In that case, from feature level 0.8.0 on,
+    /// The target cannot be used, or too many replicas are missing or incomplete. In that case,
     /// <see cref="BackupException.StoredBackup"/> has what could be read, and older backups of that kind are pruned to three.
     /// </exception>
     public async Task<BackupReport> RunAsync()
@@ -63,8 +63,6 @@ public sealed class ClusterBackup(
     // That of AkkaDynamo.Persistence.
     private static TimeSpan DefaultPurgeDelay => TimeSpan.FromMinutes(10);
 
-    private static bool HasNewFormat(ClusterDirectory cluster) => cluster.State.Level >= FeatureLevel.V080;
-
     /// <returns>The backup, and the reason if it is in doubt.</returns>
     private async Task<(BackupReport Report, string? Failure)> SaveAsync()
     {
@@ -79,7 +77,7 @@ public sealed class ClusterBackup(
         {
             var site = await SiteOfAsync(node, cluster);
             parts ??= await PartStore.OfAsync(
-                target, TrustsParts, cancellation, cluster.ClusterName, HasNewFormat(cluster),
+                target, TrustsParts, cancellation, cluster.ClusterName,
                 IndexBucket.AllOf(site.Links, [cluster.ClusterName, .. OtherSitesOf(cluster, site)]));
             try
             {
@@ -112,10 +110,8 @@ public sealed class ClusterBackup(
     private async Task<SiteCompleteness> SiteOfAsync(NodeAddress node, ClusterDirectory cluster)
     {
         var site = await admin.Nodes.SiteAsync(node, timeout, cancellation);
-        var needsAll = !isPartial && !HasNewFormat(cluster);
-        if (site.WhySeeding is { } seeding && (site.IsSeeding || needsAll))
+        if (site.WhySeeding is { } seeding && site.IsSeeding)
             throw new BackupException($"no backup was made: {seeding}. Wait, or back up another data centre");
-        if (site.WhyLost is { } lost && needsAll) throw new BackupException($"no backup was made: {lost}, or use --partial");
         return site;
     }
 
@@ -169,7 +165,7 @@ public sealed class ClusterBackup(
             [.. LifecycleWarnings.Of(catalog.Expires, parts.Archived, await target.ArchiveRulesAsync(cancellation))];
         if (backup.FollowsPossibleLoss)
             warnings.Add("status reports that writes may be lost, so pruning keeps the last backup from before");
-        if (!backup.MayLackWrites && HasNewFormat(cluster) && !await TryAnnounceAsync(stores, admin.Nodes.Now - startedAt))
+        if (!backup.MayLackWrites && !await TryAnnounceAsync(stores, admin.Nodes.Now - startedAt))
             warnings.Add("no node has confirmed this backup, so status may show the age of an older one");
         if (spread > DefaultPurgeDelay)
         {
@@ -199,7 +195,7 @@ public sealed class ClusterBackup(
 
     private async Task<IReadOnlyList<StoreCopy>> TakeSnapshotsAsync(NodeAddress node, ClusterStores stores, bool mayRetake)
     {
-        await stores.AskAllAsync(store => store.TakeSnapshotAsync(stores.Ring.PartitionCount, stores.Cluster.State.Level));
+        await stores.AskAllAsync(store => store.TakeSnapshotAsync(stores.Ring.PartitionCount));
         await CheckCoverageAsync(stores, mayRetake);
         // What a node has handed over to a newcomer by now is with that one only.
         var now = await TrackerOf(node, stores.Cluster).RefreshAsync();
@@ -219,8 +215,7 @@ public sealed class ClusterBackup(
     {
         if (mayRetake && stores.Coverage.Uncovered.Any() && await stores.HasLostNodeRestartedAsync())
             throw new SnapshotsLostException();
-        // The formats before 0.8.0 cannot keep a restore from taking an incomplete backup by default.
-        if (isPartial || (HasNewFormat(stores.Cluster) && stores.IsAnyLeft)) return;
+        if (isPartial || stores.IsAnyLeft) return;
         if (Shortfall.CauseOf(stores) is { } cause) throw new BackupException($"no backup was made: {cause} {Advice}");
     }
 }

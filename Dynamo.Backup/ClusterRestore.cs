@@ -129,7 +129,7 @@ public sealed class ClusterRestore(
 
         // The cluster is inspected after the survey, which may take long.
         string[] destinations = [.. survey.Buckets.Select(bucket => options.Into ?? bucket)];
-        await CheckDatacenterAsync(destinations, survey.HasItems);
+        await CheckDatacenterAsync(destinations);
         var contents = await ClusterContents.ReadAsync(admin, contact, cluster.Defaults.Quorum.W, timeout, cancellation);
         cluster = await DirectoryAsync();
         var plan = BucketPlan.Of(backup, survey.Buckets, cluster, contents.Buckets, options);
@@ -248,7 +248,7 @@ public sealed class ClusterRestore(
             .Buckets is { Count: > 0 } used
         && used.All(bucket => IndexBucket.Is(bucket, cluster.State, cluster.ClusterName));
 
-    private async Task CheckDatacenterAsync(IEnumerable<string> buckets, bool hasItems)
+    private async Task CheckDatacenterAsync(IEnumerable<string> buckets)
     {
         var here = await admin.DatacenterAsync(contact, timeout, cancellation);
         foreach (var bucket in buckets.Order(StringComparer.Ordinal))
@@ -257,9 +257,6 @@ public sealed class ClusterRestore(
             throw new BackupException($"nothing was restored: bucket {bucket} stays in {string.Join(", ", sites)}, and this is "
                 + $"{here.Name}. Restore there, or choose another bucket with --bucket");
         }
-        if (hasItems && (ItemSupport.WhyTooOld(here.Name, (await DirectoryAsync()).State.Level)
-            ?? ItemSupport.WhyNotLinked(here.Site)) is { } tooOld)
-            throw new BackupException($"nothing was restored: {tooOld}");
         // Keys that have not arrived yet would look deleted.
         if (here.IsSeeding || buckets.Any(here.Site.RefusesReadsOf))
             throw new BackupException($"nothing was restored: {here.Site.WhySeeding ?? $"{here.Name} is still being seeded"}");
@@ -269,7 +266,6 @@ public sealed class ClusterRestore(
     private async Task HoldRecoveryPointsAsync(string resume)
     {
         var cluster = await DirectoryAsync();
-        if (cluster.State.Level < FeatureLevel.V070) return;
         foreach (var node in Contacts.InOrder(cluster).Prepend(contact).Distinct())
             if (await admin.TryDemandProofAsync(node, peer: "", cancellation)) return;
         throw new BackupException(

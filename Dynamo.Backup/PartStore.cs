@@ -36,27 +36,22 @@ internal sealed class PartStore
     /// <summary>How many parts could not be reused because they were archived.</summary>
     public int Archived => _archived.Count;
 
-    private bool WritesDeltas { get; init; }
-
     private IReadOnlySet<string> IndexBuckets { get; init; } = ImmutableHashSet<string>.Empty;
 
     /// <summary>A reused part must be locked until then. Null: the target does not lock new files.</summary>
     private DateTimeOffset? MinLockEnd { get; init; }
 
     /// <param name="cluster">The cluster whose newest backup the new one builds on.</param>
-    /// <param name="writesDeltas">False: the parts are those of the formats before 0.8.0.</param>
     /// <param name="indexBuckets">See <see cref="LiveCount"/>; null: none.</param>
     public static async Task<PartStore> OfAsync(
-        IBackupTarget target, bool trustsFiles, CancellationToken cancellation, string cluster = "", bool writesDeltas = false,
+        IBackupTarget target, bool trustsFiles, CancellationToken cancellation, string cluster = "",
         IReadOnlySet<string>? indexBuckets = null)
     {
         var files = await target.ListAsync(BackupCatalog.Parts, cancellation);
-        var last = PartChain.Of(await LastAsync(new BackupCatalog(target), cluster, cancellation))
-            .Where(chain => writesDeltas || chain.Layers.Length == 1);
+        var last = PartChain.Of(await LastAsync(new BackupCatalog(target), cluster, cancellation));
         var lockEnd = files.Count == 0 ? null : await target.NewLockEndAsync(cancellation);
         return new PartStore(target, files.Keys, last, trustsFiles)
         {
-            WritesDeltas = writesDeltas,
             IndexBuckets = indexBuckets ?? ImmutableHashSet<string>.Empty,
             // Half the retention period. No earlier part has all of it left, so more would soon mean only full backups.
             MinLockEnd = lockEnd - ((lockEnd - TimeProvider.System.GetUtcNow()) / 2),
@@ -91,7 +86,7 @@ internal sealed class PartStore
             var live = sources.Count > 0 ? new LiveCount(IndexBuckets) : null;
             var whole = await WriteAsync(file, partition, fill, live);
             if (await IsIntactAsync(whole.Hash, cancellation)) return new PartChain(whole).From(sources, live?.Records);
-            if (WritesDeltas && sources.Count > 0 && _last[partition].FirstOrDefault() is { } last
+            if (sources.Count > 0 && _last[partition].FirstOrDefault() is { } last
                 && await TrySaveDeltaAsync(last, whole, file, cancellation) is { } chain)
                 return chain.From(sources, live?.Records);
             await StoreAsync(whole, file, cancellation);

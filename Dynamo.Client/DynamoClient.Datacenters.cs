@@ -21,7 +21,7 @@ public sealed partial class DynamoClient
     /// <summary>The state of the site in use. Null: its directory has not arrived.</summary>
     internal ClusterState? State => Site?.Directory?.State;
 
-    private FeatureLevel Level => State?.Level ?? FeatureLevel.V050;
+    private FeatureLevel? Level => State?.Level;
 
     private SiteChoice StartFailover()
     {
@@ -38,9 +38,6 @@ public sealed partial class DynamoClient
         var site = Site is { Directory: not null } ready
             ? ready : await AwaitSiteAsync(Now + timeout, cancellation).ConfigureAwait(false);
         if (site is null) return form.OrThrow(NoAnswer(_options.AllContacts(), timeout));
-        if (wait != DatacenterWait.None && Linking.WhyTooOld(site.Directory!.ClusterName, site.Directory.State) is { } reason)
-            return form.OrThrow(DynamoBadRequestException.Of(new(reason, "wait-for") { Code = FailureCodes.Unsupported }));
-
         // With only the time that the wait has left, the request could fail in a healthy site, and count against it.
         var deadline = Now + timeout;
         var reply = await AskSiteAsync(site, request, timeout, cancellation).ConfigureAwait(false);

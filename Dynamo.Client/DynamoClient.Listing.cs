@@ -105,9 +105,7 @@ public sealed partial class DynamoClient
 
     private string? EntriesBucket => Datacenter is { } site ? IndexBucket.Of(site) : null;
 
-    internal bool CanListAll => Level >= FeatureLevel.V060;
-
-    /// <summary>One page of the keys of all buckets. It may include deleted keys. Needs <see cref="CanListAll"/>.</summary>
+    /// <summary>One page of the keys of all buckets. It may include deleted keys.</summary>
     internal async Task<ListPage> ListAllPageAsync(ReadOnlyMemory<byte> prefix, string token, RequestSettings settings)
     {
         var scope = ListToken.ScopeOf("", prefix.Span);

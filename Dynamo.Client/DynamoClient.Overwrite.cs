@@ -89,7 +89,7 @@ public sealed partial class DynamoClient
     /// <summary>A get of which only the context is valid.</summary>
     internal Task<DynamoResult<GetResult>> TryGetContextAsync(
         DynamoKey key, RequestSettings? settings, CancellationToken cancellation) =>
-        ReadAsync(ResultForm.TryGet, key, RequestSettings.Fresh(settings), cancellation, isContextOnly: Level >= FeatureLevel.V060);
+        ReadAsync(ResultForm.TryGet, key, RequestSettings.Fresh(settings), cancellation, isContextOnly: true);
 
     // Who has copied the value makes no difference to the write.
     private static RequestSettings KindOf(RequestSettings? settings) =>

@@ -311,10 +311,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
             terms = isDelete ? TermsOfDelete(asked, terms) : TermsOfPut(key, asked, terms);
             var put = new PutRequest(
                 0, Stored(key), context.Token, value, isDelete, NextWriteId(), asked, 0, Terms: terms);
-            if (isDelete || terms?.Operation is not null || ContentOf(asked) is not { } content)
-                return AskAsync(form, put, asked, cancellation);
-            var first = AskAsync(form, put with { Content = content }, asked, cancellation);
-            return OrWithoutContentAsync(first, form, put, asked, cancellation);
+            var content = isDelete || terms?.Operation is not null ? null : ContentOf(asked);
+            return AskAsync(form, content is null ? put : put with { Content = content }, asked, cancellation);
         }
         catch (Exception e)
         {
@@ -326,17 +324,6 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         ContentHeaders.WhyNot(settings.ContentType, settings.ContentEncoding) is { } reason
             ? throw new DynamoBadRequestException(reason)
             : ContentHeaders.Of(settings.ContentType, settings.ContentEncoding);
-
-    // A node of 0.4.0 rejects content headers as an invalid TTL (see RequestCodec), and gets the bare value instead.
-    private async Task<T> OrWithoutContentAsync<T>(
-        Task<T> first, ResultForm<T> form, PutRequest bare, RequestSettings asked, CancellationToken cancellation)
-    {
-        await ((Task)first).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var error = first.IsCompletedSuccessfully
-            ? (await first.ConfigureAwait(false) as DynamoResult<PutResult>)?.Error : first.Exception?.InnerException;
-        var isOld = error is DynamoException { Code: FailureCodes.Unsupported };
-        return await (isOld ? AskAsync(form, bare, asked, cancellation) : first).ConfigureAwait(false);
-    }
 
     internal ulong NextWriteId()
     {

@@ -184,7 +184,6 @@ public sealed record RequestSettings(
     /// The request fails with the code not-linearizable, and writes nothing, unless its bucket is linearizable. Set it
     /// wherever your code relies on a single winner. Feeds and listings of buckets ignore it.
     /// </summary>
-    /// <remarks>Below feature level 0.12.0, only the client checks it: see docs/reference/older-releases.md.</remarks>
     public bool RequireLinearizable { get; init; }
 
     /// <summary>A write fails with the code no-siblings if its bucket is last-write-wins. Reads ignore it.</summary>

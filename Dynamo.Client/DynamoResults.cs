@@ -25,9 +25,6 @@ public sealed record GetResult(IReadOnlyList<ReadOnlyMemory<byte>> Values, Dynam
     /// <summary>Time until the last part of <see cref="Data"/> expires; null: never.</summary>
     public TimeSpan? DataTtl { get; init; }
 
-    /// <summary>False if a node of an older release answered: content types and TTLs are unknown, and null.</summary>
-    public bool HasMetadata { get; init; } = true;
-
     /// <summary>The get missed its quorum, and may lack acknowledged writes: see <see cref="RequestSettings.AllowStale"/>.</summary>
     public bool MayBeStale { get; init; }
 

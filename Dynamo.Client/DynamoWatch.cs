@@ -25,7 +25,7 @@ public sealed record DynamoWatch(string Bucket)
     /// <summary>False: the cursor outlives the feed's retention; see <see cref="FeedPage.MayLackDeletes"/>.</summary>
     internal bool NeedsDeletes { get; init; } = true;
 
-    /// <summary>Null: all. Otherwise the cluster needs feature level 0.10.0.</summary>
+    /// <summary>Null: all.</summary>
     internal Core.Feeds.SliceSet? Slices { get; init; }
 
     /// <inheritdoc cref="RequestSettings.InSite"/>

@@ -17,7 +17,7 @@ internal sealed class StoreFence
     private volatile bool _isSoleMember;
     private volatile bool _isOutvoted;
 
-    /// <summary>The stamp to send. Null: the system has no node, or the node has not reached feature level 0.8.0.</summary>
+    /// <summary>The stamp to send. Null: the system has no node, or the node knows no cluster yet.</summary>
     public RollStamp? Stamp => _stamps?.Sent;
 
     public static StoreFence Of(ActorSystem system) => BySystem.GetOrCreateValue(system);
@@ -25,7 +25,7 @@ internal sealed class StoreFence
     public void Use(ClusterState state)
     {
         var calls = new RollCalls(state);
-        _stamps = state.Level < FeatureLevel.V080 ? null : new(calls.SentStamp, calls.Stamp, calls.FormerStamp);
+        _stamps = state.IsFounded ? new(calls.SentStamp, calls.Stamp, calls.FormerStamp) : null;
         _state = state;
         _isSoleMember = state.RingMembers.Count() == 1;
     }

@@ -45,8 +45,7 @@ internal sealed class ClientGate(ActorSystem system, CertificateHolder holder) :
         var admitted = rights is null ? batch.Requests : batch.Requests.RemoveAll(request =>
         {
             if (MessageRights.WhyNot(request, rights) is not { } reason) return false;
-            var failed = RequestFailed.Of(request.Id, new(reason, "bucket", Code: FailureCodes.Forbidden));
-            (refused ??= []).Add(failed with { IsCoded = request.WantsCodes });
+            (refused ??= []).Add(RequestFailed.Of(request.Id, new(reason, "bucket", Code: FailureCodes.Forbidden)));
             return true;
         });
         Record(batch.Requests.Length, refused?.Count ?? 0, refused?[0].Reason);

@@ -60,7 +60,7 @@ internal sealed class AntiEntropyActor : UntypedActor, IWithTimers
     private ClusterView View => _owners.View;
 
     /// <summary>Null: the ring has the configured number of partitions.</summary>
-    private int? SplitCount => View.Level >= FeatureLevel.V080 && _trees.Forest.PartitionCount != _settings.Partitions
+    private int? SplitCount => _trees.Forest.PartitionCount != _settings.Partitions
         ? _trees.Forest.PartitionCount : null;
 
     private TimeSpan Now => Context.System.Scheduler.MonotonicClock;
@@ -177,16 +177,10 @@ internal sealed class AntiEntropyActor : UntypedActor, IWithTimers
     private IWireMessage Answer(object request, int? partitions) => request switch
     {
         _ when partitions != SplitCount => new AdminRefused("the rings have different partition counts"),
-        TreeRoots roots => Compare(roots),
+        TreeRoots roots => _trees.Compare(roots, _owners),
         TreeNodes nodes => HashesOf(nodes),
         _ => _trees.Answer((LeafKeys)request),
     };
-
-    // A new owner takes the comparison as proof that it has all acknowledged writes, which an incomplete store cannot give.
-    private TreeDifferences Compare(TreeRoots roots) =>
-        roots.Roots is [{ Partition: var p }] && p < View.Ring.PartitionCount && _owners.NeedsCompleteSource(roots.From, p)
-        && View.Ring.Tokens(p) is var (first, last) && !Completeness.Counts(_engine.Gaps, first, last)
-            ? new TreeDifferences([], [p]) : _trees.Compare(roots, _owners);
 
     // The request does not name its node, so the sender's address does.
     private TreeHashes HashesOf(TreeNodes nodes)

@@ -187,7 +187,7 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     {
         var leaves = engine.PreloadingSummaries(TreeAnswers.Tokens(asked.Partition, asked.Leaves, Forest))
             .Select(leaf => Summaries(new KeyRange(leaf.First, leaf.Last, asked.After)));
-        return LeafPage.Of(leaves, LeafPageBytes, canCut: _state.Level >= FeatureLevel.V070, upTo);
+        return LeafPage.Of(leaves, LeafPageBytes, upTo);
     }
 
     private IEnumerable<KeySummary> Summaries(KeyRange range)

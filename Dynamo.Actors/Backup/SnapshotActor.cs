@@ -45,11 +45,6 @@ internal sealed class SnapshotActor(
     {
         switch (message)
         {
-            case TakeSnapshot when _view.State.AllLinearizable().FirstOrDefault() is { } bucket:
-                Sender.Tell(new AdminRefused(
-                    $"its bucket {bucket} is linearizable, whose backup needs a program of 0.11.0 or later"));
-                break;
-            case TakeLinearizableSnapshot asked: Sender.Tell(Try(() => Take(asked.Take))); break;
             case TakeSnapshot asked: Sender.Tell(Try(() => Take(asked))); break;
             case SnapshotQuery asked: Sender.Tell(Try(() => Find(asked.Id).State)); break;
             case CoverageQuery asked:
@@ -82,7 +77,7 @@ internal sealed class SnapshotActor(
         var coverage = ReplicaCoverage.Of(_view, defaults) with { HasDamagedHints = _hints.Damaged > 0 };
         var snapshot = new Snapshot(asked.Id, engine.Store, engine.TakeSnapshot(), parts, new DamagedRecords(Context.Parent),
             coverage, pageBytes, _known);
-        _open.Add(new(snapshot, asked.KnowsItems, _hints.Damaged));
+        _open.Add(new(snapshot, _hints.Damaged));
         _log.Info("a backup reads the store");
         StepSoon();
         return Find(asked.Id).State;
@@ -157,11 +152,8 @@ internal sealed class SnapshotActor(
 
     private sealed record Idle(ulong Id);
 
-    /// <param name="KnowsItems">See <see cref="TakeSnapshot"/>.</param>
-    private sealed record Open(Snapshot Snapshot, bool KnowsItems, int DamagedHints)
+    private sealed record Open(Snapshot Snapshot, int DamagedHints)
     {
-        public SnapshotState State => Snapshot.State is var state && (KnowsItems || !state.HasItems)
-            ? state with { Unreadable = state.Unreadable + DamagedHints }
-            : throw new StoreException("it has keys with a sort key, whose backup needs a program of 0.7.0 or later");
+        public SnapshotState State => Snapshot.State with { Unreadable = Snapshot.State.Unreadable + DamagedHints };
     }
 }

@@ -64,26 +64,8 @@ internal sealed class Listing(
                 if (!isLive) dead.Add(key.Key);
         }
         var next = merged.IsEnd ? ListPlace.Past(last) : new ListPlace(first, merged.ScannedTo);
-        var page = new ListReply(request.Id, [.. merged.Keys.Select(key => key.Key).Except(dead)], next)
+        return new ListReply(request.Id, [.. merged.Keys.Select(key => key.Key).Except(dead)], next)
         { MayBeStale = quorum.MayBeStale };
-        return request.KnowsItems ? page : WithoutItems(page);
-    }
-
-    // An older client cannot decode an item. It needs only the bucket of a key that stands for one.
-    private ClientReply WithoutItems(ListReply page)
-    {
-        if (request is not { Bucket: "", SpansBuckets: false }
-            && page.Keys.Where(key => key.IsItem).ToArray() is [var item, ..])
-        {
-            return RequestFailed.Of(request.Id, new(
-                $"bucket {item.Bucket} has keys with a sort key, which need a client of 0.7.0 or later",
-                Code: FailureCodes.Unsupported));
-        }
-        return page with
-        {
-            Keys = [.. page.Keys.Select(key => key.IsItem ? key.WithSortKey([]) : key)],
-            Next = page.Next?.After is { IsItem: true } after ? ListPlace.Past(after.Token) : page.Next,
-        };
     }
 
     private async Task<bool> IsLiveAsync(StorageKey key)

@@ -100,7 +100,7 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
                 if (QuorumPut.StartAfterRead(Context, Call, found, Coordination.First) is { } failed) Reply(failed);
                 break;
             case (PutRequest put, Outcome.NotMet notMet):
-                var cause = put.Terms?.Operation is null ? LegacyTexts.NotChecked : LegacyTexts.NotRead;
+                var cause = put.Terms?.Operation is null ? UnwrittenTexts.NotChecked : UnwrittenTexts.NotRead;
                 Reply(notMet, Context.Replies.FailureOf(put.Id, notMet) with { Reason = $"{cause}: {notMet.Reason}", IsBeforeWrite = true });
                 break;
             case (GetRequest { Quorum.Settles: true, IsContextOnly: false }, Outcome.Found found):

@@ -31,11 +31,7 @@ internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
 
     private void Add(IActorRef client, ClientRequest request, ClientReply reply, int bytes)
     {
-        if (reply is RequestFailed failed)
-        {
-            NodeMetrics.RequestFailures.Add(failed.Kind);
-            reply = failed with { IsCoded = request.WantsCodes };
-        }
+        if (reply is RequestFailed failed) NodeMetrics.RequestFailures.Add(failed.Kind);
         if (!_queues.TryGetValue(client, out var queue)) _queues[client] = queue = new(settings.Limits.BatchBytes);
         if (bytes <= RecordSizes.SliceBytes || reply is not GetReply large) queue.Add(reply, bytes);
         else foreach (var part in PartsOf(large)) queue.Add(part, SizeOf(part));

@@ -220,9 +220,6 @@ internal sealed class RequestAdmission
         : _context.View.IsInDoubt ? "may have been removed and is confirming its membership"
         : Completeness.MayLackBucketOptions(_context.View.State) ? Completeness.Uninformed
         : Standstill.MayBeStale(_context.Now) && SetsExpiry(request) ? "was paused, and cannot tell the age of the update"
-        // The client has seen the higher level at another node.
-        : _context.View.Level < FeatureLevel.V070 && request.Key.IsItem
-            ? "is not at feature level 0.7.0 yet, which sort keys need"
         : null;
 
     private bool SetsExpiry(ClientRequest request) => request is PutRequest { Terms: { Operation: not null } terms }

@@ -139,7 +139,6 @@ internal sealed class RequestContext : IDisposable
 
     public void Dispose()
     {
-        Tokens.Dispose();
         Memory.Dispose();
         Admission.ReleaseAll();
     }

@@ -59,7 +59,7 @@ internal sealed class RoundReplies(RequestContext context)
         var isWrite = call.Request is PutRequest;
         var reason = !isWrite ? failed.Reason
             : failed.MayBeWritten ? failed.Reason + Replies.MayTakeEffect
-            : $"{LegacyTexts.NotChecked}: {failed.Reason}";
+            : $"{UnwrittenTexts.NotChecked}: {failed.Reason}";
         var notMet = new Outcome.NotMet(reason, failed.Needed, failed.Had);
         var reply = context.Replies.FailureOf(call.Request.Id, notMet);
         Send(call, notMet, reply with { IsBeforeWrite = isWrite && !failed.MayBeWritten });

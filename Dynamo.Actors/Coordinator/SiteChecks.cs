@@ -16,9 +16,7 @@ internal sealed class SiteChecks(RequestContext context)
     public RequestFailed? RefuseMisplaced(ClientRequest request) =>
         !Links.Scopes.IsEmpty && Site.WhyElsewhere(request.BucketName) is { } elsewhere
             ? RequestFailed.Of(request.Id, new Violation(elsewhere, "bucket"))
-        : request is PutRequest { Key.IsItem: true, IsDelete: false } && ItemSupport.WhyNotLinked(Site) is { } tooOld
-            ? RequestFailed.Of(request.Id, new Violation(tooOld, "sort", Code: FailureCodes.Unsupported))
-        : null;
+            : null;
 
     public string? WhyUnavailable(ClientRequest request) =>
         Links.IsEmpty ? null
@@ -32,7 +30,7 @@ internal sealed class SiteChecks(RequestContext context)
     public RequestFailed? RefuseUnseeded(ClientRequest request)
     {
         if (Links.IsEmpty || !Reads(request) || !Site.RefusesReadsOf(request.BucketName)) return null;
-        var reason = request is PutRequest ? $"{LegacyTexts.NotRead}: {Site.WhySeeding}" : $"{Site.WhySeeding}";
+        var reason = request is PutRequest ? $"{UnwrittenTexts.NotRead}: {Site.WhySeeding}" : $"{Site.WhySeeding}";
         return new(request.Id, FailureKind.QuorumNotMet, reason, context.OptionsOf(request.BucketName).Quorum.R, 0)
         {
             IsBeforeWrite = request is PutRequest,

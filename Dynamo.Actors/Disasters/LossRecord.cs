@@ -18,7 +18,6 @@ internal sealed class LossRecord(NodeId self, IStorageEngine engine, ILoggingAda
     private readonly Lock _lock = new();
     private LostPartitions _stored = LostPartitions.Read(engine.TryGet(Name, log));
     private LostPartitions _gossiped = LostPartitions.None;
-    private bool _savesCount;
 
     /// <summary>By partition, the largest N whose buckets may lack writes.</summary>
     public ImmutableSortedDictionary<int, int> UpToN => All.UpToN;
@@ -37,13 +36,13 @@ internal sealed class LossRecord(NodeId self, IStorageEngine engine, ILoggingAda
     /// </summary>
     public void Use(ClusterState state)
     {
-        var (count, savesCount) = (state.Ring.To.PartitionCount, state.Level >= FeatureLevel.V080);
+        var count = state.Ring.To.PartitionCount;
         lock (_lock)
         {
             _gossiped = LostPartitions.In(state, LostPartitions.HeldBy(self, state));
-            if (count == 0 || (count, savesCount) == (_stored.Count, _savesCount)) return;
-            (_stored, _savesCount) = (_stored.Rescaled(count), savesCount);
-            if (savesCount && !_stored.UpToN.IsEmpty) _ = SaveAsync(_stored);
+            if (count == 0 || count == _stored.Count) return;
+            _stored = _stored.Rescaled(count);
+            if (!_stored.UpToN.IsEmpty) _ = SaveAsync(_stored);
         }
     }
 
@@ -62,6 +61,6 @@ internal sealed class LossRecord(NodeId self, IStorageEngine engine, ILoggingAda
     private Task SaveAsync(LostPartitions losses)
     {
         _stored = losses;
-        return engine.SetMetaAsync(Name, (_savesCount ? losses : losses with { Count = 0 }).ToBytes());
+        return engine.SetMetaAsync(Name, losses.ToBytes());
     }
 }

@@ -31,7 +31,7 @@ internal sealed class RollbackWatch(NodeId self, IStorageEngine engine, Rollback
         return new CommitNoted(_peers.Note(note.From, note.OpenedAs, note.Commit));
     }
 
-    public (NodeId Peer, CommitNote Note)[] DueNotes(ClusterView view) => view.Level < FeatureLevel.V070 ? [] :
+    public (NodeId Peer, CommitNote Note)[] DueNotes(ClusterView view) =>
     [
         .. from peer in CommitMemory.KeepersOf(view)
            let commit = _noted.ContainsKey(peer) ? engine.LastCommit : engine.OpenedAt.Commit

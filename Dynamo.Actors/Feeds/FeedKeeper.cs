@@ -104,15 +104,15 @@ internal sealed class FeedKeeper(DynamoSettings settings, IStorageEngine engine,
 
     private void Save(ImmutableDictionary<string, FeedAges> saved)
     {
-        var (to, hasBegins) = (new ByteWriter(), _state.Level >= FeatureLevel.V080);
+        var to = new ByteWriter();
         _savedAtMs = NowMs;
-        // No bucket has an empty name. Below this level, 0.7.0 may have to read the ages.
-        if (hasBegins) to.Text("");
+        // No bucket has an empty name, so this marks the format that has the begins.
+        to.Text("");
         foreach (var (bucket, ages) in saved.OrderBy(entry => entry.Key, StringComparer.Ordinal))
         {
             to.Text(bucket);
             ages.Write(to, _savedAtMs);
-            if (hasBegins) to.Count(ages.BeganMs!.Value);
+            to.Count(ages.BeganMs!.Value);
         }
         Await(engine.SetMetaAsync(SavedAges, to.ToArray()), () =>
         {

@@ -55,7 +55,6 @@ internal sealed class FeedReadQueue(DynamoSettings settings, MajorityReads major
     public void Dispose()
     {
         foreach (var call in _waiting.Concat(_running)) call.Lease.Dispose();
-        _tokens.Dispose();
     }
 
     private static void Reply(Call call, IWireMessage response)

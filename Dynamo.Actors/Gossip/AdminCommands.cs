@@ -37,7 +37,7 @@ internal sealed class AdminCommands(
             case LastBackup backup: OnLastBackup(backup, sender); break;
             case AdoptFoundings adopt: OnAdoptFoundings(adopt, sender); break;
             case RecoverRing recover: OnRecoverRing(recover, sender); break;
-            case EnforcementQuery query: OnEnforcementQuery(query, sender); break;
+            case EnforcementQuery: OnEnforcementQuery(sender); break;
             case RefusalQuery query: sender.Tell(new RefusalReport(refusals.Between(query.Node, query.At))); break;
             case ReachRequest request: _reach.Begin(request, sender, node.NowMs); break;
             case DialEnded ended: _reach.Dialled(ended); break;
@@ -76,8 +76,7 @@ internal sealed class AdminCommands(
 
     private void OnAdoptFoundings(AdoptFoundings request, IActorRef sender)
     {
-        var isSupported = own.View.Level >= FeatureLevel.V090;
-        ImmutableArray<long> adopted = isSupported ? [.. request.Ids.Take(AdoptFoundings.MaxIds)] : [];
+        ImmutableArray<long> adopted = [.. request.Ids.Take(AdoptFoundings.MaxIds)];
         own.Change(Lineage.Adopt(own.State, adopted));
         sender.Tell(new AdoptFoundings(adopted));
     }
@@ -89,16 +88,9 @@ internal sealed class AdminCommands(
         sender.Tell(new Acknowledged());
     }
 
-    private void OnEnforcementQuery(EnforcementQuery query, IActorRef sender)
+    private void OnEnforcementQuery(IActorRef sender)
     {
         var warnings = AccessWarnings.ForCommands(context.System, own.State, settings.Cluster.Name);
-        var response = new Enforcement(_access.Policy.Hash, [.. warnings]);
-        if (!query.Saves)
-        {
-            sender.Tell(response);
-            return;
-        }
-        var unsaved = response with { Hash = 0 };
-        own.Saver.SaveEntriesAsync(own.View).PipeTo(sender, context.Self, () => response, _ => unsaved);
+        sender.Tell(new Enforcement(_access.Policy.Hash, [.. warnings]));
     }
 }

@@ -43,14 +43,14 @@ internal sealed class GossipMessages(
 
     public IGossip AckOrMarks(GossipSyn syn)
     {
-        var marks = _exchange.Answer(syn.Hash, own.View.Gossiped, own.GossipHash);
+        var marks = _exchange.Answer(syn.Hash, own.State, own.GossipHash);
         var clock = clocks.Answer(syn);
         if (marks is null) return new GossipAck(Origin, Suspicions(), clock);
         return new GossipMarks(Origin, marks, Suspicions(), clock);
     }
 
     /// <summary>The opener's delta. It has this node's marks too, from which the peer makes the last one.</summary>
-    public GossipDelta FirstDelta(StateMarks theirs) => Delta(theirs, _exchange.OwnMarks(own.View.Gossiped, theirs));
+    public GossipDelta FirstDelta(StateMarks theirs) => Delta(theirs, _exchange.OwnMarks(own.State, theirs));
 
     public GossipDelta LastDelta(StateMarks theirs) => Delta(theirs, ownMarks: null);
 
@@ -58,7 +58,7 @@ internal sealed class GossipMessages(
     public bool MeetsFormerLife(StateMarks theirs) => _exchange.MeetsFormerLife(theirs, own.Self.Id);
 
     private GossipDelta Delta(StateMarks theirs, StateMarks? ownMarks) =>
-        new(Origin, _exchange.Difference(own.View.Gossiped, theirs, own.Self.Id), ownMarks);
+        new(Origin, _exchange.Difference(own.State, theirs, own.Self.Id), ownMarks);
 
     private ImmutableArray<Suspicion> Suspicions() =>
         detection.Opinions.ToTell(settings.Gossip.MaxMessageBytes / 4, random);

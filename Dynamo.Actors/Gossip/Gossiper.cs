@@ -89,7 +89,8 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _life = new OwnLifecycle(this, wasMember: past is { IsGone: false }, answerTimeoutMs, random, Context);
         _names = new NameChecks(this, _life, refusals, Context);
         _mismatches = new MismatchWatch(this, settings.Cluster.Founders, _life, _warnings, SendSyn, Context);
-        _admission = new PeerAdmission(this, _messages.NewAdmission(), _levels, _names, refusals, _mismatches, _store);
+        _admission = new PeerAdmission(
+            this, _messages.NewAdmission(), _levels, _names, refusals, _mismatches, _store, _life);
         _foreign = new ForeignPeers(this, _store, _warnings, log);
         _unreachable = new UnreachablePeers(_own, _detection, _store, _foreign, log);
         _addresses = new SavedAddresses(AdmittedPeers.Of(system).Contains, _mismatches.IsOfOtherCluster)

@@ -10,8 +10,7 @@ namespace Dynamo.Actors.Gossip;
 internal static class OperatorChanges
 {
     public static bool Includes(IWireMessage message) =>
-        IsOfRing(message)
-            || message is SetBucket or SetStaleReads or SetFeed or PatchBucket or ChangeGrants or AuditNote or SwitchLinearizable;
+        IsOfRing(message) || message is PatchBucket or ChangeGrants or AuditNote or SwitchLinearizable;
 
     /// <param name="self">The node that received the message.</param>
     /// <returns>The new state (unchanged if refused) and the answer to send.</returns>
@@ -20,6 +19,8 @@ internal static class OperatorChanges
     {
         if (!IsOfRing(change) && IsUninformedFounder(view, settings))
             return (view.State, new AdminRefused($"node {self.Id} {Completeness.Uninformed}"));
+        if (!IsOfRing(change) && !view.State.IsFounded)
+            return (view.State, new AdminRefused($"node {self.Id} has no ring yet"));
         if (change is ChangeGrants(var grants))
         {
             return Acknowledge(
@@ -31,7 +32,7 @@ internal static class OperatorChanges
             self, settings.Cluster.Name, settings.Bucket, settings.Clock.MaxSkew, now.ToUnixTimeMilliseconds());
         if (change is SwitchLinearizable step)
             return Acknowledge(LinearizableSwitch.Step(view.State, step.Bucket, step.Next, step.FromVersion, context));
-        if (PatchBucket.Of(change) is { } order) return Apply(view.State, order, context);
+        if (change is PatchBucket order) return Apply(view.State, order, context);
         try
         {
             var state = change switch

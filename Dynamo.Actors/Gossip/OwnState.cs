@@ -50,7 +50,11 @@ internal sealed class OwnState(
     public void Open() => View = View with { State = store.On(new StoreEvent.Opened()) };
 
     /// <summary>Puts the first state in force.</summary>
-    public void Begin() => Adopt(State);
+    public void Begin()
+    {
+        Adopt(State);
+        _ = SavedState.ClearResizesAsync(engine);
+    }
 
     public void RoundBegan()
     {
@@ -134,7 +138,7 @@ internal sealed class OwnState(
         View = View with { State = state };
         _access.Use(state.Entries, settings.Cluster.Name);
         // The grants decide which buckets a directory shows, so clients must fetch it again when they change.
-        DirectoryHash = GossipDigest.HashOf(View.Gossiped) ^ _access.Policy.Hash;
+        DirectoryHash = GossipDigest.HashOf(state) ^ _access.Policy.Hash;
         _access.StateHash = DirectoryHash;
         Saver.Save(View);
         _fence.Use(state);

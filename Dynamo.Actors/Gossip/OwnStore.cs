@@ -62,11 +62,7 @@ internal sealed class OwnStore
 
     private OwnHistory Own => _recovery.HistoryOf(_node.State, Lifecycle, _engine.Gaps);
 
-    private StoreFacts Facts =>
-        new(_engine.Store, _engine.Gaps, _engine.IsVolatile, _engine.IsCopy, _engine.SetAside > 0)
-        {
-            HasRecords = _engine.Figures.Keys > 0,
-        };
+    private StoreFacts Facts => SavedState.FactsOf(_engine);
 
     private long WallMs => _time.Now.ToUnixTimeMilliseconds();
 
@@ -107,7 +103,7 @@ internal sealed class OwnStore
     /// <param name="hasEqualState">The syn's hash is that of this node's state.</param>
     public void HearSyn(GossipSyn syn, NodeAddress? address, bool hasEqualState)
     {
-        if (hasEqualState && History.IsShownIn(syn.Settings)) On(new StoreEvent.HistoryTaken());
+        if (hasEqualState && History.Find(syn.Settings) is not null) On(new StoreEvent.HistoryTaken());
         _recovery = _recovery with { Guard = _recovery.Guard.HearSyn(Own, syn.From.Node, address, syn.Settings) };
         if (hasEqualState) Agrees(syn.From.Node, address);
     }
@@ -132,7 +128,7 @@ internal sealed class OwnStore
     public void RoundBegan() => _warnings.Report("founder", SoleFounder.Warning(_founders, Lifecycle.Self, _node.State), _log);
 
     /// <inheritdoc cref="HistoryGuard.IsForeign"/>
-    public bool IsForeign(GossipSyn syn) => _recovery.Guard.IsForeign(Own, syn.From.Node, syn.Settings);
+    public bool IsForeign(GossipSyn syn) => HistoryGuard.IsForeign(Own, syn.Settings);
 
     /// <inheritdoc cref="HistoryGuard.Refuses"/>
     public bool Refuses(NodeId peer, ClusterState difference) => HistoryGuard.Refuses(Own, peer, difference);

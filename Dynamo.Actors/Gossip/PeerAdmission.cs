@@ -9,7 +9,7 @@ namespace Dynamo.Actors.Gossip;
 /// <summary>Decides whose gossip this node handles, and tells the other peers why not (docs/decisions/admission.md).</summary>
 internal sealed class PeerAdmission(
     IGossipNode node, Admission admission, LevelVotes levels, NameChecks names, Refusals refusals, MismatchWatch mismatches,
-    OwnStore store)
+    OwnStore store, OwnLifecycle life)
 {
     /// <returns>Null: the actor is in this process, as in tests.</returns>
     public static NodeAddress? AddressOf(IActorRef sender) =>
@@ -87,10 +87,19 @@ internal sealed class PeerAdmission(
         if (!levels.IsTooOld(from, node.State)) return false;
         NodeMetrics.GossipRefused.Add(Refusal.OtherProtocol);
         if (gossip is not (GossipSyn or GossipAck or GossipMarks)) return true;
-        var reason = $"cluster '{from.Cluster}' is at feature level {node.State.Level.Release()}, but node {from.Node} supports "
-            + $"only {((FeatureLevel)from.Protocol).Release()}: upgrade it, and leave dynamo.cluster.hold-feature-level off";
+        if (levels.MustYield(from, node.State))
+        {
+            life.On(
+                new LifeEvent.Yielded(),
+                $"node {from.Node} runs an earlier release, and this one needs feature level "
+                + $"{NodeProtocol.OldestMixed.Release()} beside it: first let the level rise on 0.14.0, with all members up "
+                + "and dynamo.cluster.hold-feature-level off, or stop all nodes and upgrade them together");
+            return true;
+        }
+        var reason = $"cluster '{from.Cluster}' has been upgraded, and node {from.Node} supports only feature level "
+            + $"{((FeatureLevel)from.Protocol).Release()}: upgrade it, and leave dynamo.cluster.hold-feature-level off";
         refusals.Refused(Refusal.OtherProtocol, from, at, reason, node.NowMs);
-        // Only this kind makes a node of 0.5.0 stop serving and exit with the reason. Its store is left intact.
+        // Only this kind makes the peer stop serving and exit with the reason. Its store is left intact.
         sender.Tell(new GossipRefused(node.Self.Id, Refusal.Gone, reason));
         return true;
     }

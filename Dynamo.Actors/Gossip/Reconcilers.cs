@@ -21,7 +21,6 @@ internal static class Reconcilers
         var (site, defaults) = (settings.Cluster.Name, settings.Bucket);
         return
         [
-            (former, state) => state.Level > former.Level && !former.Ring.IsNone ? ItemSupport.DoubtPeers(state, site) : state,
             (former, state) => CleanStops.CloseEnded(state, former.Self),
             (_, state) => EntryScopes.Reconcile(state, site),
             (_, state) => Linking.Conform(state, site, defaults),

@@ -22,7 +22,6 @@ internal sealed class Refusals(string cluster, ILoggingAdapter log, WarningBoard
     {
         Refusal.Gone => ReasonOf(state.Members[from.Node]),
         Refusal.OtherSecret => "its secret differs (dynamo.cluster.secret)",
-        Refusal.OtherProtocol => $"it uses protocol version {from.Protocol}, but this node requires at least {NodeProtocol.Oldest}: upgrade it",
         Refusal.OutOfReach => ReasonOf(self, from.Node, at!.Value),
         _ => $"its cluster is '{cluster}', not '{from.Cluster}'",
     };

@@ -45,11 +45,11 @@ internal sealed class RollCaller
     }
 
     /// <inheritdoc cref="Membership.ViewChanged.ReapableUpTo"/>
-    public long ReapableUpTo => _node.State.Level < FeatureLevel.V080 ? long.MaxValue : Answers.ReapableUpTo(Calls);
+    public long ReapableUpTo => Answers.ReapableUpTo(Calls);
 
     /// <inheritdoc cref="Membership.ViewChanged.Basis"/>
-    public VouchBasis Basis => _node.State.Level < FeatureLevel.V080 ? default
-        : new(Answers.SteadyLayout == Placement.SettledId(_node.State) ? Answers.SteadyLayout : 0, Calls.Completed);
+    public VouchBasis Basis =>
+        new(Answers.SteadyLayout == Placement.SettledId(_node.State) ? Answers.SteadyLayout : 0, Calls.Completed);
 
     /// <summary>Names the members that have held up a call for long, and with it all reaping.</summary>
     public string? Warning =>

@@ -1,6 +1,8 @@
 using Dynamo.Actors.Settings;
+using Dynamo.Core.Disasters;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Migration;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Wire;
 
@@ -10,9 +12,6 @@ namespace Dynamo.Actors.Gossip;
 internal static class SavedState
 {
     private const string Name = "cluster";
-
-    // The open moves for 0.5.0, before an upgrade or after a rollback.
-    private const string ResizesName = "resizes";
 
     /// <exception cref="StoreException">The saved state is damaged. Starting without it could cost the node its ring, so the node does not start.</exception>
     public static ClusterState Load(IStorageEngine engine, DynamoSettings settings)
@@ -25,8 +24,22 @@ internal static class SavedState
         }
         if (settings.Storage.Rename is { } rename)
             state = state with { Links = Renaming.Apply(state.Links, rename.FormerName, settings.Cluster.Name) };
-        return Load(engine, settings, ResizesName, (ref from) => MoveCodec.ReadResizesInto(state, settings.Bucket, ref from)) ?? state;
+        var resized = Load(
+            engine, settings, StateMigration.ResizesName,
+            (ref from) => StateMigration.ReadResizesInto(state, settings.Bucket, ref from));
+        return StateMigration.Apply(resized ?? state, settings.Node.Id, FactsOf(engine));
     }
+
+    /// <summary>Call after the first save, which has the changes of N that <see cref="Load(IStorageEngine, DynamoSettings)"/> took from that row.</summary>
+    public static Task ClearResizesAsync(IStorageEngine engine) =>
+        engine.GetMeta(StateMigration.ResizesName) is { Length: > 1 }
+            ? engine.SetMetaAsync(StateMigration.ResizesName, StateMigration.NoResizes) : Task.CompletedTask;
+
+    public static StoreFacts FactsOf(IStorageEngine engine) =>
+        new(engine.Store, engine.Gaps, engine.IsVolatile, engine.IsCopy, engine.SetAside > 0)
+        {
+            HasRecords = engine.Figures.Keys > 0,
+        };
 
     internal static T? Load<T>(IStorageEngine engine, DynamoSettings settings, string name, ItemReader<T> read)
     {
@@ -54,8 +67,7 @@ internal static class SavedState
         // A crash may keep only the first writes. Moves cannot be derived from a state that has the new N already, a ring
         // without its roll call looks like a missed call, and a wider scope without its site marks looks complete.
         var sections = Enumerable.Reverse(SectionCodec.All).Where(section => !section.IsEmpty(state));
-        var resizes = state.BucketTable.LastMoves.IsEmpty ? Task.CompletedTask : Save(ResizesName, MoveCodec.WriteResizes);
-        return Task.WhenAll([resizes, .. sections.Select(section => Save(section.Name, section.Write)), Save(Name, StateCodec.Write)]);
+        return Task.WhenAll([.. sections.Select(section => Save(section.Name, section.Write)), Save(Name, StateCodec.Write)]);
 
         Task Save(string name, Action<ByteWriter, ClusterState> write)
         {

@@ -22,9 +22,7 @@ internal sealed class StateSaver(IStorageEngine engine, IActorRef gossiper, ILog
 
     public Task SaveAsync(ClusterView view) => SavedState.SaveAsync(engine, view.State);
 
-    public void SaveEntries(ClusterView view) => Report(SaveEntriesAsync(view), success: null);
-
-    public Task SaveEntriesAsync(ClusterView view) => SavedState.SaveAsync(engine, view.State.Entries);
+    public void SaveEntries(ClusterView view) => Report(SavedState.SaveAsync(engine, view.State.Entries), success: null);
 
     public void Note(StateSaved saved) => _isDue = _isTroubled = !_failures.Note("saving the cluster's state", saved.Failure);
 

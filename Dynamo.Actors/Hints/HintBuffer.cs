@@ -62,7 +62,7 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
     // Without a response, the administrator reports this node as not reached.
     private void ListKeys(HintKeysRequest asked)
     {
-        using var tokens = new ContextToken(settings.Cluster.Secret.AsSpan());
+        var tokens = new ContextToken(settings.Cluster.Secret.AsSpan());
         try
         {
             var page = _damaged.ScanHints(engine, asked.Owner, asked.After, settings.Hints.Batch);

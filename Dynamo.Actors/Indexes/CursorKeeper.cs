@@ -8,7 +8,7 @@ namespace Dynamo.Actors.Indexes;
 
 /// <summary>
 /// Combines the positions of an index's owners into its one saved checkpoint, and publishes its completeness. A new owner resumes
-/// at that checkpoint, and clients of 0.9.0 read it.
+/// at that checkpoint.
 /// </summary>
 /// <param name="setBuilt">Gives the register of completeness a value, if it still is the given one.</param>
 internal sealed class CursorKeeper(DynamoClient client, FieldDefinition definition, Action<Register, string> setBuilt)

@@ -5,12 +5,12 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Actors.Indexes;
 
-/// <summary>What one node does for an index, by its view. Below feature level 0.10.0, one node owns all slices.</summary>
+/// <summary>What one node does for an index, by its view.</summary>
 /// <param name="Keepers">See <see cref="IndexGeneration.Followers"/>.</param>
 /// <param name="Backed">The slices for which the node is the standby, by their owner.</param>
 /// <param name="Peers">The nodes whose reports it needs.</param>
 internal sealed record IndexDuties(
-    NodeId Self, bool IsSliced, NodeId[] Keepers, SliceSet Owned, (NodeId Owner, SliceSet Slices)[] Backed, NodeId[] Peers)
+    NodeId Self, NodeId[] Keepers, SliceSet Owned, (NodeId Owner, SliceSet Slices)[] Backed, NodeId[] Peers)
 {
     /// <summary>The node reports the index, and keeps its cursor or stands by for that.</summary>
     public bool IsKeeper => Keepers.Contains(Self);
@@ -23,16 +23,11 @@ internal sealed record IndexDuties(
     public static IndexDuties Of(ClusterView view, IndexGeneration index, Func<string, SliceOwners> ownersOf)
     {
         var (self, keepers) = (view.Self, index.Followers(view));
-        var none = new IndexDuties(self, IsSliced: false, keepers, default, [], []);
+        var none = new IndexDuties(self, keepers, default, [], []);
         if (index.Declaration is null) return none;
-        if (view.Level < FeatureLevel.V0100)
-        {
-            return none.IsFirstKeeper ? none with { Owned = SliceSet.All }
-                : none.IsKeeper ? none with { Backed = [(keepers[0], SliceSet.All)], Peers = [keepers[0]] } : none;
-        }
         var owners = ownersOf(index.Bucket);
         var backed = owners.BackedBy(self);
         var peers = none.IsKeeper ? owners.Nodes.Union(keepers).Except([self]) : backed.Select(of => of.Owner);
-        return new(self, IsSliced: true, keepers, owners.OwnedBy(self), backed, [.. peers]);
+        return new(self, keepers, owners.OwnedBy(self), backed, [.. peers]);
     }
 }

@@ -27,7 +27,7 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
 
     private readonly IndexGauges _gauges = new();
     private readonly List<KeptIndex> _kept = [];
-    private readonly Dictionary<(string Bucket, SliceSet? Slices), SharedFeed> _feeds = [];
+    private readonly Dictionary<(string Bucket, SliceSet Slices), SharedFeed> _feeds = [];
     private readonly PeerReports _peers = new();
     private readonly FenceWatch _fences = new(settings.Cluster.Name);
     private readonly HashSet<NodeId> _asked = [];
@@ -140,7 +140,7 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
         var (self, parent, name) = (Self, Context.Parent, index.BuiltRegister(settings.Cluster.Name));
         return new(client, index, duties, pace, Context.GetLogger(), FeedOf, SetBuilt);
 
-        SharedFeed FeedOf(SliceSet? slices) =>
+        SharedFeed FeedOf(SliceSet slices) =>
             _feeds.GetValueOrDefault((index.Bucket, slices)) ?? (_feeds[(index.Bucket, slices)] = new(client));
 
         void SetBuilt(Register known, string value)
@@ -154,7 +154,7 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
     private void UseReports()
     {
         foreach (var index in Declared) index.Use(_peers).PipeTo(Self);
-        var used = Declared.Select(index => (index.Generation.Bucket, index.Duties.IsSliced ? index.Slices.Slices : default(SliceSet?)));
+        var used = Declared.Select(index => (index.Generation.Bucket, index.Slices.Slices));
         foreach (var unused in _feeds.Keys.Except(used).ToArray()) _feeds.Remove(unused);
     }
 
@@ -166,9 +166,8 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
         {
             var peer = indexes.Key;
             if (!_asked.Add(peer)) continue;
-            IWireMessage request = _view!.Level < FeatureLevel.V0100 ? FollowersRequest.Instance
-                : new SlicesRequest([.. indexes.Select(of => of.index.Generation.Bucket).Distinct()]);
-            NodePaths.Of(Context.System, peer, _view.AddressOf(peer)!.Value, NodePaths.Indexes).Ask<IWireMessage>(request, 2 * ReviewInterval)
+            var request = new SlicesRequest([.. indexes.Select(of => of.index.Generation.Bucket).Distinct()]);
+            NodePaths.Of(Context.System, peer, _view!.AddressOf(peer)!.Value, NodePaths.Indexes).Ask<SlicesReport>(request, 2 * ReviewInterval)
                 .PipeTo(Self, success: response => new Heard(peer, response), failure: _ => new Heard(peer, null));
         }
         Timers.StartSingleTimer(
@@ -190,5 +189,5 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
             ? Random.Shared : new Random(settings.RandomSeed ^ (int)Context.System.Scheduler.Now.UtcTicks));
 
     /// <param name="Response">Null: none has come in time.</param>
-    private sealed record Heard(NodeId Peer, IWireMessage? Response);
+    private sealed record Heard(NodeId Peer, SlicesReport? Response);
 }

@@ -32,7 +32,7 @@ internal sealed class KeptIndex : IndexHost
     private readonly CursorKeeper _cursor;
     private readonly Standby _forSlices = new(), _forCursor = new();
     private readonly Dictionary<NodeId, long> _untrackedBy = [];
-    private volatile Review _review = new(KeepsCursor: false, [], Untracked: 0, OfFirst: null);
+    private volatile Review _review = new(KeepsCursor: false, [], Untracked: 0);
     private volatile string _cursorFailure = "";
     private volatile int _unreadable;
     private long _memoryBytes;
@@ -44,7 +44,7 @@ internal sealed class KeptIndex : IndexHost
     /// <param name="setBuilt">See <see cref="CursorKeeper"/>.</param>
     public KeptIndex(
         DynamoClient client, IndexGeneration generation, IndexDuties duties, BackgroundPace pace, ILoggingAdapter log,
-        Func<SliceSet?, SharedFeed> feedOf, Action<Register, string> setBuilt)
+        Func<SliceSet, SharedFeed> feedOf, Action<Register, string> setBuilt)
     {
         (_client, _pace, _log, _definition, Duties) = (client, pace, log, new(generation), duties);
         IsDeclared = generation.Declaration is not null;
@@ -67,9 +67,9 @@ internal sealed class KeptIndex : IndexHost
     public override double Share => _pace.Now.MoveShare;
 
     /// <summary>The node gathers the reports of a build.</summary>
-    public bool AwaitsBuild => Duties is { IsSliced: true, IsKeeper: true } && Position is not { IsComplete: true };
+    public bool AwaitsBuild => IsDeclared && Duties.IsKeeper && Position is not { IsComplete: true };
 
-    private IndexCheckpoint? Position => Duties.IsSliced ? _cursor.Position : Slices.Progress?.Position;
+    private IndexCheckpoint? Position => _cursor.Position;
 
     /// <summary>The pause before a pass that deletes entries which are no longer used.</summary>
     public static TimeSpan PauseBeforeRetiring(int pass) => RetirePauses[Math.Min(pass, RetirePauses.Length - 1)];
@@ -89,7 +89,7 @@ internal sealed class KeptIndex : IndexHost
             duties.Backed.Select(of => (of.Owner, ServedAt(of.Owner, report => report.Failure == "" && report.Slices.Includes(of.Slices)))),
             now);
         var slices = duties.Backed.Where(of => failing.Contains(of.Owner)).Aggregate(duties.Owned, (all, of) => all.Union(of.Slices));
-        var following = Slices.Assign(slices, duties.IsSliced);
+        var following = Slices.Assign(slices);
 
         NodeId[] ahead = duties is { IsKeeper: true, IsFirstKeeper: false } ? [duties.Keepers[0]] : [];
         var replaced = _forCursor.Review(ahead.Select(first => (first, ServedAt(first, report => report.KeepsCursor))), now);
@@ -99,8 +99,7 @@ internal sealed class KeptIndex : IndexHost
             (duties.Self, OwnReport()),
             .. from peer in duties.Peers let heard = peers.Of(peer, Generation, now) where heard is not null select (peer, heard.Value.Report),
         ];
-        var ofFirst = keepsCursor || ahead is not [var first] ? null : peers.WholeOf(first, Generation);
-        _review = new(keepsCursor, [.. owners.Select(of => of.Report)], _review.Untracked + owners.Sum(NewlyUntracked), ofFirst);
+        _review = new(keepsCursor, [.. owners.Select(of => of.Report)], _review.Untracked + owners.Sum(NewlyUntracked));
         return UntilStoppedAsync(following);
 
         TimeSpan? ServedAt(NodeId peer, Func<SliceReport, bool> serves) =>
@@ -119,7 +118,6 @@ internal sealed class KeptIndex : IndexHost
     public FollowerReport Report()
     {
         var (review, at, nowMs) = (_review, Position, _client.WallMs);
-        if (review.OfFirst is { } first) return first;
         var failure = review.Owners.Select(owner => owner.Failure).Append(_cursorFailure).FirstOrDefault(text => text != "") ?? "";
         var state = at?.StateAt(nowMs) ?? (failure == "" ? IndexState.Building : IndexState.Behind);
         if (failure == "" && state == IndexState.Behind && _cursor.LacksOwner) failure = "no node follows some of its slices";
@@ -184,7 +182,7 @@ internal sealed class KeptIndex : IndexHost
 
     private async Task KeepCursorAsync()
     {
-        while (Duties is { IsSliced: true, IsKeeper: true })
+        while (Duties.IsKeeper)
         {
             try
             {
@@ -239,6 +237,5 @@ internal sealed class KeptIndex : IndexHost
 
     /// <param name="Owners">The reports of this node and its peers.</param>
     /// <param name="Untracked">Of all owners; it only rises.</param>
-    /// <param name="OfFirst">The report of the node that follows all slices, while this one stands by.</param>
-    private sealed record Review(bool KeepsCursor, SliceReport[] Owners, long Untracked, FollowerReport? OfFirst);
+    private sealed record Review(bool KeepsCursor, SliceReport[] Owners, long Untracked);
 }

@@ -9,7 +9,7 @@ namespace Dynamo.Actors.Indexes;
 /// <summary>Follows the slices that a node has of one index, as they change. Thread-safe.</summary>
 /// <param name="feedOf">The node's shared consumer for some slices of the bucket; null: for the whole feed.</param>
 internal sealed class OwnedSlices(
-    DynamoClient client, FieldDefinition definition, IndexHost host, Func<SliceSet?, SharedFeed> feedOf, CancellationToken stop)
+    DynamoClient client, FieldDefinition definition, IndexHost host, Func<SliceSet, SharedFeed> feedOf, CancellationToken stop)
 {
     private volatile Run? _run;
     private volatile string _failure = "";
@@ -24,21 +24,18 @@ internal sealed class OwnedSlices(
     public SliceSet Slices => _run?.Slices ?? default;
 
     /// <summary>Call in the keeper's turns. Slices that the node gains start at the saved checkpoint.</summary>
-    /// <param name="isSliced">False: the slices are all or none, and the follower saves the checkpoint itself.</param>
     /// <returns>Ends with the work that this call has begun, if any.</returns>
-    public Task Assign(SliceSet slices, bool isSliced)
+    public Task Assign(SliceSet slices)
     {
         var former = _run;
-        var wasSliced = former is null ? isSliced : former.Follower.Slices is not null;
-        if (slices == Slices && wasSliced == isSliced) return Task.CompletedTask;
+        if (slices == Slices) return Task.CompletedTask;
         former?.Stop.CancelInline();
         (_run, _failure) = (null, "");
         if (slices.IsEmpty) return Task.CompletedTask;
-        SliceSet? own = isSliced ? slices : null;
         var follower = new IndexFollower(client, definition, host, Writer)
         {
-            Slices = own,
-            SharedFeed = feedOf(own),
+            Slices = slices,
+            SharedFeed = feedOf(slices),
             Position = former?.Slices.Includes(slices) == true ? former.Follower.Position : null,
         };
         return FollowAsync(_run = new(slices, follower, CancellationTokenSource.CreateLinkedTokenSource(stop)));

@@ -58,7 +58,6 @@ internal sealed class Link
         Lost = _node.Site.Lost,
         Refusal = _node.Engine.Failure ?? _node.Engine.Space.Refusal ?? "",
         Obstacle = Obstacle ?? "",
-        TakesItems = _node.View.Level >= FeatureLevel.V070,
         Feeds = FeedRules.SharedWith(_node.View.State, _node.Name, Channel.Peer),
     };
 
@@ -112,8 +111,6 @@ internal sealed class Link
         if (Channel.Life.DriftWarning(_node.Agreed) is { } drift) yield return drift;
         if (Channel.Life.IsOld && !_node.Site.IsHeld) yield return SiteCompleteness.WhyHeld(_node.Name);
         if (Channel.Life.Facts is { IsHeld: true }) yield return SiteCompleteness.WhyHeld(Peer);
-        if (_node.Engine.HasItems && Channel.Life.Facts is { TakesItems: false })
-            yield return $"{Peer} cannot store the items of {_node.Name}, which hold up the link until {Peer} is upgraded";
         if (Lag < MaxLag || _node.Now - _openedAt < MaxLag) yield break;
         var cause = Channel.Stoppage?.Reason ?? Obstacle
             ?? (CleanStops.Excused(_node.Owners) is { } stopped
@@ -122,20 +119,12 @@ internal sealed class Link
         yield return $"the recovery point in {Peer} is over {MaxLag.TotalSeconds} s old: {cause}";
     }
 
-    /// <summary>The first value has the format of 0.6.0. The second outlives a change of scopes.</summary>
     public async Task SaveAsync()
     {
         var (pair, position, receivedMs, sentMs) = Current;
-        await _node.InTurn(Task.WhenAll(
-            SaveAsync($"link {Peer}", Channel.Generation, (ulong)position, (ulong)receivedMs),
-            SaveAsync($"points {Peer}", pair, (ulong)position, (ulong)receivedMs, (ulong)sentMs)));
-
-        Task SaveAsync(string name, params ulong[] numbers)
-        {
-            var to = new ByteWriter();
-            foreach (var number in numbers) to.Fixed64(number);
-            return _node.Engine.SetMetaAsync(name, to.ToArray());
-        }
+        var to = new ByteWriter();
+        foreach (var number in (ulong[])[pair, (ulong)position, (ulong)receivedMs, (ulong)sentMs]) to.Fixed64(number);
+        await _node.InTurn(_node.Engine.SetMetaAsync($"points {Peer}", to.ToArray()));
     }
 
     private Saved? Load()
@@ -143,6 +132,7 @@ internal sealed class Link
         var from = new ByteReader(_node.Engine.TryGet($"points {Peer}", _node.Log));
         if (from.Left == 4 * sizeof(ulong))
             return new(from.Fixed64(), (long)from.Fixed64(), (long)from.Fixed64(), (long)from.Fixed64());
+        // A store of 0.6.0 has only this row.
         from = new ByteReader(_node.Engine.TryGet($"link {Peer}", _node.Log));
         return from.Left == 3 * sizeof(ulong) && from.Fixed64() == Channel.Generation
             ? new(_node.Links.PairOf(_node.Name, Peer), (long)from.Fixed64(), (long)from.Fixed64(), 0) : null;

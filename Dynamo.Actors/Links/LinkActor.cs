@@ -84,7 +84,7 @@ internal sealed class LinkActor : BackgroundJob
                 break;
             case LinkSets or LinkTree or LinkSettle: Respond(() => _gateway.CompareAsync((IWireMessage)message)); break;
             case RemoteWait wait: Respond(() => _queries.WaitAsync(wait)); break;
-            case LinkOrder or UnlinkOrder or GiveUpOrder or ScopeOrder or PatchBucket or MergeOrder:
+            case LinkOrder or UnlinkOrder or GiveUpOrder or PatchBucket or MergeOrder:
                 OnOrder((IWireMessage)message);
                 break;
             case ProofOrder order: Respond(() => DemandProofAsync(order)); break;

@@ -125,7 +125,7 @@ internal sealed class LinkChannel(LinkNode node, string peer)
         }
         WireBytes += response.Body.Length;
         var message = PackedMessage.Unpack(response.Body);
-        if (message is (not T) or AdminRefused { Reason: not PackedMessage.Unknown }) Avoid(contact);
+        if (message is (not T) or AdminRefused) Avoid(contact);
         return LinkNode.Expect<T>(message);
     }
 

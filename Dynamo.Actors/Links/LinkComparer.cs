@@ -82,8 +82,7 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
         _schedule.Start = gathering.Start;
         for (NodeId[] shipping = []; channel.IsReady; await node.PauseAsync(node.Settings.Links.Interval))
         {
-            var mayShare = gathering.Layout != 0
-                || (node.View.Level >= FeatureLevel.V070 && CleanStops.Awaited(node.Owners).Length == 0);
+            var mayShare = gathering.Layout != 0 || CleanStops.Awaited(node.Owners).Length == 0;
             var ageMs = (long)Math.Min(ProofQuery.MaxAgeMs, (node.Now - gathering.Start).TotalMilliseconds);
             var reports = await node.ReportsAsync(
                 [.. gathering.Awaited.Union(shipping)],

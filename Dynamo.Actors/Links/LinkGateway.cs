@@ -41,7 +41,6 @@ internal sealed class LinkGateway(LinkNode node)
     /// <inheritdoc cref="SerialQuery"/>
     public async Task<LinkResults> VetAsync(string peer, SerialQuery query)
     {
-        if (node.View.Level < FeatureLevel.V080) return new([]);
         var admitted = SiteSerial.Admit(node.View.State, peer, query.Pair, query.Number, query.Floor);
         if (admitted is not null) await node.AdoptAsync(admitted);
         return new([admitted is not null]);

@@ -14,7 +14,6 @@ internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<Sit
     private readonly RegisterExchange _registers = new(node, channel);
     private SiteFacts? _told;
     private SerialQuery? _vetted;
-    private TimeSpan? _probedAt;
     private (TimeSpan At, ulong LinksHash, SiteFacts Facts)? _demand;
 
     /// <inheritdoc cref="LinkProgress.Received"/>
@@ -52,7 +51,7 @@ internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<Sit
         }
     }
 
-    /// <summary>Makes the peer's recovery point here wait for a new proof. A site of 0.6.0 cannot be asked.</summary>
+    /// <summary>Makes the peer's recovery point here wait for a new proof.</summary>
     public async Task DemandProofAsync()
     {
         var hash = node.Links.Hash;
@@ -67,8 +66,7 @@ internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<Sit
         var floor = serial.FloorIn(new RollCalls(node.View.State));
         var query = new SerialQuery(node.Links.PairOf(node.Name, channel.Peer), serial.Number, floor);
         if (query == _vetted && !channel.Life.AreFactsDue) return;
-        var response = await channel.BeatAsync<IWireMessage>(query);
-        var results = response is AdminRefused { Reason: PackedMessage.Unknown } ? [] : LinkNode.Expect<LinkResults>(response).Items;
+        var results = (await channel.BeatAsync<LinkResults>(query)).Items;
         channel.Note(new LinkEvent.Vetted(IsOld: results is [false]));
         if (results is [true] && !channel.IsClosed && node.View.State is var state)
             await node.AdoptAsync(serial.After(floor, new RollCalls(state).Stamp).Into(state, node.Name, channel.Peer));
@@ -78,34 +76,17 @@ internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<Sit
     private async Task<SiteFacts> QueryAsync(bool demandsProof)
     {
         var own = ownFacts();
-        var response = await channel.BeatAsync<IWireMessage>(new SiteQuery(own, demandsProof));
-        var facts = response is AdminRefused { Reason: PackedMessage.Unknown }
-            ? await ProbeAsync() : LinkNode.Expect<SiteAnswer>(response).Facts;
+        var facts = (await channel.BeatAsync<SiteAnswer>(new SiteQuery(own, demandsProof))).Facts;
         _told = own;
         channel.Note(new LinkEvent.Told(facts));
         return facts;
-    }
-
-    // A site of 0.6.0 tells its settings only in a profile, which needs all its nodes.
-    private async Task<SiteFacts> ProbeAsync()
-    {
-        var settings = channel.Life.Facts?.Settings ?? [];
-        if (channel.Life.ConnectedSince is null || !(node.Now - _probedAt < node.Settings.Links.CompareInterval))
-        {
-            _probedAt = node.Now;
-            settings = (await LinkNode.OrDefaultAsync(channel.AskAsync<LinkProfile>(new LinkProbe())))?.Cluster.Settings
-                ?? settings;
-        }
-        return new(settings) { Seeding = new SiteCompleteness(channel.Peer, node.Links, SiteState.Empty).Seeding };
     }
 
     private async Task GreetAsync()
     {
         var (links, sentAt, sentMs) = (node.Links, node.Now, node.Clock.NowMs);
         var sent = channel.Life.PeerHash == links.Hash ? LinkState.Empty : links;
-        var hello = channel.Life.Facts is { TakesItems: true } ? new LineageHello(sent, node.LineagesOf(sent))
-            : new LinkHello(sent);
-        var welcome = await channel.BeatAsync<LinkWelcome>(hello);
+        var welcome = await channel.BeatAsync<LineageWelcome>(new LineageHello(sent, node.LineagesOf(sent)));
         var theirs = welcome.Links.IsEmpty ? links : welcome.Links;
         ClockOffsetMs = welcome.WallMs - (long)node.Now.TotalMilliseconds;
         SkewMs = Math.Max(0, welcome.WallMs - node.Clock.NowMs) + Math.Min(0, welcome.WallMs - sentMs);
@@ -113,17 +94,16 @@ internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<Sit
             Received = RecoveryPoint.Later(Received, welcome.Sent, ClockShift.Of(sentAt, welcome.Now, node.Now));
         if (channel.Life.ConnectedSince is null) node.Log.Info("the link to {0} is up", channel.Peer);
         channel.Note(new LinkEvent.Welcomed(theirs.Hash));
-        var state = await HearAsync(theirs, (welcome as LineageWelcome)?.Lineages);
-        await node.AdoptAsync(channel.Life.Facts is { } facts ? ItemSupport.Note(state, channel.Peer, facts.TakesItems) : state);
+        await node.AdoptAsync(await HearAsync(theirs, welcome.Lineages));
         if (FeedRules.NewsIn(channel.Life.Facts?.Feeds ?? [], node.View.State, node.Name, channel.Peer) is [_, ..] news)
             await node.AdoptAsync(news);
     }
 
-    private async Task<ClusterState> HearAsync(LinkState theirs, SiteState? lineages)
+    private async Task<ClusterState> HearAsync(LinkState theirs, SiteState lineages)
     {
         var heard = Linking.Heard(node.View.State, node.Name, channel.Peer, theirs, lineages);
         if (!OrderRules.NeedsConfirmation(node.Links, heard.Links, node.Name, channel.Peer)) return heard;
-        var confirmed = await SavedOrders.ConfirmAtPeerAsync(channel, needsAll: false) ?? theirs;
+        var confirmed = await SavedOrders.ConfirmAtPeerAsync(channel, needsAll: false);
         // The lineages belong to the options of the heartbeat.
         var news = new LinkState(confirmed.Datacenters, theirs.Buckets, theirs.Scopes);
         return Linking.Heard(node.View.State, node.Name, channel.Peer, news, lineages);

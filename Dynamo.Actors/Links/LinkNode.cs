@@ -79,9 +79,8 @@ internal sealed class LinkNode(
     /// <summary>The store may have been refilled from a peer with losses; <see cref="LinkUpkeep"/> finds out.</summary>
     public bool IsUnchecked { get; set; } = true;
 
-    /// <summary>The node may hold keys that the other sites have reaped. Below level 0.7.0 only a copy itself knows.</summary>
-    public bool MayBeCopy => (IsUnchecked || !engine.Gaps.IsEmpty || HasLosses) is var isDoubtful
-        && (View.Level < FeatureLevel.V070 ? engine.IsCopy && isDoubtful : Copies.Holds(View.State.Site, isDoubtful));
+    /// <summary>The node may hold keys that the other sites have reaped.</summary>
+    public bool MayBeCopy => Copies.Holds(View.State.Site, IsUnchecked || !engine.Gaps.IsEmpty || HasLosses);
 
     public TimeSpan Now => System.Scheduler.MonotonicClock;
 
@@ -167,7 +166,7 @@ internal sealed class LinkNode(
     public Task SpreadAsync()
     {
         var (state, deadline, pause) = (View.State, Now + settings.Request.Timeout, settings.Links.Interval / 10);
-        IWireMessage request = state.Level < FeatureLevel.V070 ? new LinkReportRequest(true) : new SiteReportRequest();
+        var request = new SiteReportRequest();
         NodeId[]? unaware = null;
         return new UntilAllKnow(pause, pause, PauseAsync).RunAsync(PollAsync, _ => Now >= deadline, member => GossipWith([member]));
 

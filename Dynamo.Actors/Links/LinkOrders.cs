@@ -16,7 +16,8 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
         GiveUpOrder lost => UnlinkAsync(lost.Name, isGivenUp: true),
         MergeOrder => node.AdoptAsync(
             SiteSerial.Merge(node.View.State, node.Name, node.Clock.NowMs).With(Copies.Merge(node.View.State.Site))),
-        _ => PatchAsync(PatchBucket.Of(order) ?? throw new ArgumentException($"{order} is no order", nameof(order))),
+        PatchBucket patch => PatchAsync(patch),
+        _ => throw new ArgumentException($"{order} is no order", nameof(order)),
     };
 
     /// <param name="needsAll">False: nodes that are down are left out, since other replicas have their buckets.</param>
@@ -54,11 +55,9 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
         }
         var (offered, linked) =
             Linking.Link(await ProfileAsync(needsAll: false), newcomer, node.Settings.Bucket, node.Clock.NowMs);
-        var tooOld = ItemSupport.WhyTooOld(newcomer.Name, newcomer.State.Level);
-        if (tooOld is not null && await HasItemsAsync()) throw new LinkException($"{node.Name} has items, but {tooOld}");
         await node.AdoptAsync(offered);
         await AskAsync<LinkWelcome>(newcomer.Name, new LinkHello(linked, IsInvitation: true));
-        await node.AdoptAsync(ItemSupport.Note(node.View.State.With(linked), newcomer.Name, takesItems: tooOld is null));
+        await node.AdoptAsync(node.View.State.With(linked));
 
         async Task<T> AskAsync<T>(string name, IWireMessage message)
         {
@@ -71,25 +70,17 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
             catch (AskTimeoutException)
             {
                 if (message is LinkHello) throw new LinkException($"{name} did not confirm the link{LinkException.InDoubt}");
-                throw new LinkException($"no node of 0.6.0 or later responds to node {node.View.Self} at {address}: "
+                throw new LinkException($"no node responds to node {node.View.Self} at {address}: "
                     + "check the address that it advertises, firewalls and TLS");
             }
         }
-    }
-
-    private async Task<bool> HasItemsAsync()
-    {
-        if (node.View.Level < FeatureLevel.V070) return false;
-        var reports = await AskMembers.AllAsync<ItemsHeld>(node.Members, member => !node.View.IsHealthy(member),
-            async member => await node.AskAsync<ItemsHeld>(node.ActorOf(member, NodePaths.Upkeep), ItemsHeldQuery.Instance));
-        return reports.Received.Any(report => report.HasItems);
     }
 
     public async Task<IWireMessage> ConfirmAsync(ConfirmOrders request)
     {
         if (request.Site == node.Name) return new OrdersConfirmed(await SavedOrders.ConfirmHereAsync(node, request.NeedsAll));
         var link = links.GetValueOrDefault(request.Site) ?? throw new LinkException($"the link to {request.Site} has changed");
-        return new OrdersConfirmed(await SavedOrders.ConfirmAtPeerAsync(link.Channel, request.NeedsAll) ?? node.Links);
+        return new OrdersConfirmed(await SavedOrders.ConfirmAtPeerAsync(link.Channel, request.NeedsAll));
     }
 
     /// <summary>Makes recovery points wait for proofs that start after this call.</summary>

@@ -23,7 +23,7 @@ internal sealed class LinkUpkeep(LinkNode node, IReadOnlyDictionary<string, Link
         var members = node.Members;
         var collector = members.Where(node.View.IsHealthy).FirstOrDefault(node.View.Self);
         var collects = collector == node.View.Self;
-        IWireMessage request = node.View.Level < FeatureLevel.V0100 ? new LinkReportRequest(false) : new ProofsRequest();
+        var request = new ProofsRequest();
         var reports = await node.ReportsAsync(collects ? members : [collector], request);
         foreach (var link in links.Values)
         {

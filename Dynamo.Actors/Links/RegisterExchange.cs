@@ -26,8 +26,7 @@ internal sealed class RegisterExchange(LinkNode node, LinkChannel channel)
     }
 
     public static LinkResults Compare(LinkNode node, string peer, RegistersQuery query) =>
-        new(node.View.Level < FeatureLevel.V090 ? []
-            : [SharedRegisters.HashOf(SharedRegisters.Of(node.View.State, node.Name, peer)) == query.Hash]);
+        new([SharedRegisters.HashOf(SharedRegisters.Of(node.View.State, node.Name, peer)) == query.Hash]);
 
     public static async Task<LinkResults> AdoptAsync(LinkNode node, string peer, RegistersOffer offer)
     {

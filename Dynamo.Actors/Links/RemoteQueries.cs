@@ -69,7 +69,7 @@ internal sealed class RemoteQueries(LinkNode node, IReadOnlyDictionary<string, L
 
     private CausalContext ContextOf(RemoteWait wait)
     {
-        using var tokens = new ContextToken(node.Settings.Cluster.Secret.AsSpan());
+        var tokens = new ContextToken(node.Settings.Cluster.Secret.AsSpan());
         try
         {
             return tokens.Open(wait.Context, wait.Key);

@@ -24,8 +24,7 @@ internal static class SavedOrders
     public static async Task<LinkState> ConfirmHereAsync(LinkNode node, bool needsAll)
     {
         var members = node.Members;
-        var reports = await node.ReportsAsync(
-            members, node.View.Level < FeatureLevel.V080 ? new LinkReportRequest(true) : new SavedLinksRequest());
+        var reports = await node.ReportsAsync(members, new SavedLinksRequest());
         var links = reports.Aggregate(node.Links, (all, report) => all.Merge(report.Of.State));
         var change = SavedChange.OfLinks(links, members.Length, node.Settings.Bucket.Quorum.W, needsAll);
         var saved = reports.ToDictionary(report => report.Of.Node, report => ClusterState.Empty with { Links = report.Of.State });
@@ -36,9 +35,7 @@ internal static class SavedOrders
             + string.Join(", ", unaware.Take(MaxNamed)));
     }
 
-    /// <returns>Null: the peer runs a release before 0.8.0, and cannot tell.</returns>
     /// <exception cref="LinkException">The peer does not respond, or too few of its members have saved their orders.</exception>
-    public static async Task<LinkState?> ConfirmAtPeerAsync(LinkChannel channel, bool needsAll) =>
-        await channel.AskAsync<IWireMessage>(new ConfirmOrders(channel.Peer, needsAll)) is var response
-        && response is AdminRefused { Reason: PackedMessage.Unknown } ? null : LinkNode.Expect<OrdersConfirmed>(response).Links;
+    public static async Task<LinkState> ConfirmAtPeerAsync(LinkChannel channel, bool needsAll) =>
+        (await channel.AskAsync<OrdersConfirmed>(new ConfirmOrders(channel.Peer, needsAll))).Links;
 }

@@ -448,7 +448,7 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
             HungDisks.WarningOf(_self.Id, _engine.CommitAge, _settings.Request.Timeout),
             StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfMoves(_last?.View),
             StatusWarnings.OfRefills(_last is null ? null : Copies(_last.View)), StatusWarnings.OfLosses(_losses.UpToN),
-            StatusWarnings.OfSetAside(_self.Id, _engine.SetAside, _last?.View.State, hasLosses: !_losses.UpToN.IsEmpty),
+            StatusWarnings.OfSetAside(_self.Id, _engine.SetAside, _last?.View.State),
             StatusWarnings.OfPossibleLoss(_last?.View.State),
             StatusWarnings.OfFounders(_last?.View.State), StatusWarnings.OfZones(_last?.View.State, _settings),
             StatusWarnings.OfPlan(_last?.View), _memoryWarning,

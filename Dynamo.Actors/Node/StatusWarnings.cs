@@ -57,15 +57,13 @@ internal static class StatusWarnings
     public static string? OfZones(ClusterState? state, DynamoSettings settings)
     {
         if (state is null) return null;
-        var cure = "'dynamo admin commit' spreads them over the zones"
-            + (state.Level < FeatureLevel.V060 ? " (for every N once the feature level has risen)" : "");
+        const string cure = "'dynamo admin commit' spreads them over the zones";
         var undivided = Rebalancing.InOneZone(state, settings.Bucket);
         if (undivided > 0) return $"one zone holds all replicas of {undivided} partitions: {cure}";
         var sharing = Rebalancing.SharingAZone(state, settings.Bucket);
         return sharing > 0 ? $"one zone holds two replicas of {sharing} partitions: {cure}" : null;
     }
 
-    // Below feature level 0.7.0, `admin can-stop` knows a refill by a warning that starts with "refilling ".
     public static string? OfRefills(Completeness? copies)
     {
         if (copies is null) return null;
@@ -83,21 +81,17 @@ internal static class StatusWarnings
     public static string? OfPossibleLoss(ClusterState? state) =>
         state is not null && PossibleLoss.Stands(state) ? PossibleLoss.Warning : null;
 
-    public static string? OfSetAside(NodeId self, long records, ClusterState? state, bool hasLosses) => records == 0 ? null
+    public static string? OfSetAside(NodeId self, long records, ClusterState? state) => records == 0 ? null
         : $"the store was an old copy, and {records} records are set aside because some may have been deleted since. "
-            + (state is not { Level: >= FeatureLevel.V090 }
-                ? (hasLosses ? "They may be the only copy of the lost partitions: " : "")
-                    + $"'dynamo admin old-records {self}' serves them again with --restore, or deletes them with --discard"
-                : OnlyCopies.AreAt(state, self)
+            + (state is not null && OnlyCopies.AreAt(state, self)
                 ? $"They may be the only copy of acknowledged writes, so the node cannot leave: {OnlyCopies.Remedy(self)}"
                 : $"'dynamo admin old-records {self}' counts those that no replica has; then use --restore or --discard");
 
-    // A 0.5.0 peer keeps its former replicas for as long as a warning starts with "backfilling ".
     public static string? OfMoves(ClusterView? view)
     {
         if (view?.State.OpenMoves.ToArray() is not [var (bucket, move), .. var others]) return null;
         var awaited = move.Unaware(view.State).Any() ? move.Unaware(view.State) : move.Unfinished(view.State);
-        var cause = view.Level < FeatureLevel.V060 ? "the feature level to rise" : string.Join(", ", awaited.Take(MaxNamed));
+        var cause = string.Join(", ", awaited.Take(MaxNamed));
         return $"backfilling bucket {bucket}{(others.Length > 0 ? $" and {others.Length} more" : "")} after a change of N: "
             + $"waiting for {cause}; see 'dynamo admin transfers'";
     }

@@ -177,12 +177,10 @@ internal sealed class ReplicaReader : UntypedActor
         return text.Length > KeyReport.MaxClockLength ? text[..KeyReport.MaxClockLength] + "…" : text;
     }
 
-    private IWireMessage Scan(ScanRequest asked)
+    private ScanPage Scan(ScanRequest asked)
     {
         var max = Math.Clamp(asked.Max & ~(ScanRequest.WithLiveness | ScanRequest.WithItems), 1, MaxScanned);
         var records = _damaged.Scan(_engine, asked.First, asked.Last, asked.After, max);
-        if ((asked.Max & ScanRequest.WithItems) == 0 && records.Any(r => r.Key.IsItem))
-            return new AdminRefused($"node {_self} has keys with a sort key, which need a client of 0.7.0 or later");
         return new ScanPage([.. records.Select(r => KeyScan.DigestOf(r, asked, _clock.NowMs))], records.Count == 0);
     }
 }

@@ -10,7 +10,7 @@ namespace Dynamo.Actors.Storage;
 
 /// <summary>
 /// Finds the writes that would bypass the rounds of a linearizable bucket: those of a coordinator that did not know the
-/// option yet, of a linked site, and of an older program's restore. Repairs only copy the records that rounds have made.
+/// option yet, and of a linked site. Repairs only copy the records that rounds have made.
 /// </summary>
 internal static class RoundBypasses
 {

@@ -39,7 +39,6 @@ internal sealed class StorageReplica : UntypedActor
     private readonly TimeSpan? _requestTimeout;
     private readonly bool _sharesCachedReads;
     private int _lastReader;
-    private FeatureLevel _level;
 
     public StorageReplica(
         NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes, TimeSpan? requestTimeout,
@@ -61,8 +60,8 @@ internal sealed class StorageReplica : UntypedActor
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    // Responses to reads say that the store has failed or is full, once all peers can read that flag.
-    private bool TellsRefusal => _level >= FeatureLevel.V070 && (_engine.Failure ?? _engine.Space.Refusal) is not null;
+    // Responses to reads say that the store has failed or is full.
+    private bool TellsRefusal => (_engine.Failure ?? _engine.Space.Refusal) is not null;
 
     /// <param name="readers"><see cref="ReplicaReader"/>s that take turns with the reads of gets.</param>
     /// <param name="scanner">A <see cref="ReplicaReader"/> for all other reads, so that no scan delays a get.</param>
@@ -280,9 +279,7 @@ internal sealed class StorageReplica : UntypedActor
     private void OnViewChanged(ClusterView view)
     {
         _refusedPeers.Use(view.State);
-        _level = view.Level;
         _acceptor.View = view;
-        _engine.UseFeatureLevel(_level);
     }
 
     // The mode has changed already, so the store has every write that this actor will take, except anti-entropy's.

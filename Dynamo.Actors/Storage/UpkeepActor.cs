@@ -30,7 +30,6 @@ internal sealed class UpkeepActor(IStorageEngine engine, BackgroundPace pace, IA
             case BucketSizesRequest asked:
                 Reply(() => new BucketSizesPage([.. engine.BucketSizes(asked.After, BucketsPerPage)]));
                 break;
-            case ItemsHeldQuery: Sender.Tell(new ItemsHeld(engine.HasItems)); break;
             case SetAsideOrder or SetAsideQuery: oldRecords.Forward(message); break;
             case Compacted when _isCompactionQueued: Compact(); break;
             case Compacted done: (_isCompacting, _compactions, _failure) = (false, _compactions + 1, done.Failure); break;

@@ -49,6 +49,7 @@ internal static class ChangeLog
         LastBackup => "backup",
         SwitchLinearizable step => $"bucket {step.Bucket} (linearizable={step.Next})",
         StopLeaseRequest { Lease: { } lease } => $"can-stop {lease.Node} --lease",
-        _ => PatchBucket.Of(change)?.Patch.ToString() ?? change.GetType().Name,
+        PatchBucket order => order.Patch.ToString(),
+        _ => change.GetType().Name,
     };
 }

@@ -64,9 +64,7 @@ internal sealed class ClusterStores : IDisposable
     public async Task<StoreCopy> CopyOfAsync(StoreReader store, Action<double> progress)
     {
         var state = await store.ReadyAsync(progress);
-        // An older node does not say where its damage is. Like a damaged hint, it then counts against all partitions.
-        _replicas[store.Node] =
-            await store.CoverageAsync() ?? _replicas[store.Node] with { HasDamagedHints = state.Unreadable > 0 };
+        _replicas[store.Node] = await store.CoverageAsync();
         return new StoreCopy(store, state);
     }
 

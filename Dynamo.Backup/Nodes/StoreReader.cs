@@ -29,12 +29,8 @@ internal sealed class StoreReader(NodeQuestions nodes, Member node, ulong backup
     }
 
     /// <summary>Fixes what the store holds now.</summary>
-    public Task<SnapshotState> TakeSnapshotAsync(int partitions, FeatureLevel level)
-    {
-        var take = new TakeSnapshot(backup, partitions) { KnowsItems = level >= FeatureLevel.V070 };
-        return AskAsync<SnapshotState>(
-            NodePaths.Snapshots, level >= FeatureLevel.V0110 ? new TakeLinearizableSnapshot(take) : take);
-    }
+    public Task<SnapshotState> TakeSnapshotAsync(int partitions) =>
+        AskAsync<SnapshotState>(NodePaths.Snapshots, new TakeSnapshot(backup, partitions));
 
     /// <summary>Waits until the snapshot can be read.</summary>
     /// <param name="progress">Receives the share that is done, up to 1.</param>
@@ -49,13 +45,9 @@ internal sealed class StoreReader(NodeQuestions nodes, Member node, ulong backup
         }
     }
 
-    /// <summary>The node's account of its finished snapshot; null: its release is older than 0.6.0 and gives none.</summary>
-    public async Task<ReplicaCoverage?> CoverageAsync()
-    {
-        var status = await RetryAsync(() => nodes.StatusAsync(node.Address, timeout, cancellation));
-        if (Version.TryParse(status.Version.Split('-')[0], out var release) && release < new Version(0, 6)) return null;
-        return (await AskAsync<SnapshotCoverage>(NodePaths.Snapshots, new CoverageQuery(backup))).Coverage;
-    }
+    /// <summary>The node's account of its finished snapshot.</summary>
+    public async Task<ReplicaCoverage> CoverageAsync() =>
+        (await AskAsync<SnapshotCoverage>(NodePaths.Snapshots, new CoverageQuery(backup))).Coverage;
 
     /// <returns>Null: the node did not respond.</returns>
     public Task<Client.Admin.NodeStatus?> TryStatusAsync() =>

@@ -19,8 +19,6 @@ internal sealed class BackupSurvey(RequestLimits limits, long nowMs)
     /// <summary>Some key is not deleted.</summary>
     public bool HasValues { get; private set; }
 
-    public bool HasItems { get; private set; }
-
     /// <summary>The records that the restore skips as derived data.</summary>
     public long IndexEntries { get; set; }
 
@@ -33,7 +31,6 @@ internal sealed class BackupSurvey(RequestLimits limits, long nowMs)
     {
         var bucket = item.Key.Bucket;
         Buckets.Add(bucket);
-        HasItems |= item.Key.IsItem;
         HasValues |= !item.Set.IsDeleted;
         if (!NoRegisters.ContainsKey(bucket) && RegisterOperation.WhyNoRegister(item.Key, item.Set, nowMs) is { } reason)
             NoRegisters[bucket] = reason;

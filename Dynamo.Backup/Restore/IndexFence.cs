@@ -32,7 +32,6 @@ internal sealed class IndexFence(
 
     /// <summary>The filled buckets that may have an index: those that have a feed, or are about to get one.</summary>
     public static string[] BucketsOf(ClusterDirectory cluster, IEnumerable<string> filled, BucketPlan plan) =>
-        cluster.State.Level < FeatureLevel.V0100 ? [] :
         [
             .. filled.Distinct().Order(StringComparer.Ordinal).Where(bucket => cluster.State.FeedOf(bucket).IsOn
                 || plan.Optional.Any(patch => patch.Bucket == bucket && (patch.Index is not null || patch[BucketOption.Feed] > 0))),

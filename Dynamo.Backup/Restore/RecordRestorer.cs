@@ -84,7 +84,7 @@ internal sealed class RecordRestorer(
         if (!live.HasQuorum)
         {
             var reason = live.Needed is null
-                ? $"a change of N is in progress, and nodes below feature level 0.8.0 cannot tell whether the key {key} has a value"
+                ? $"a change of N may be in progress, so the replicas cannot tell whether the key {key} has a value"
                 : $"only {live.Responses} of the {Plural.Of(live.Needed.Value, "replica", "replicas")} needed "
                     + $"could tell whether the key {key} has a value";
             throw new BackupException($"{reason}: see 'dynamo admin status', then run the restore again");

@@ -19,7 +19,7 @@ internal readonly record struct RegisterRestore(RestoreOutcome Outcome, VersionS
         if (lacksLiveWrite) return new(BesideNewerWrite(outcome, live), null);
         // An interrupted restore may have left the commit on a minority, so the round runs even if it changes nothing.
         if (!hasNewWrite) return new(WithSameWrites(outcome), WithinRound(set, nowMs));
-        // Send the resulting state, which covers the key's expiry: a node of 0.11.0 counts that expiry as a write.
+        // Send the resulting state, which covers the key's expiry.
         var next = WithinRound(adoption.Apply(live, dot: default), nowMs);
         return next is null ? new(RestoreOutcome.TooLarge, null) : new(outcome, next);
     }

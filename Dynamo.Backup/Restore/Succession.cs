@@ -26,10 +26,10 @@ internal sealed class Succession(
     public async Task<List<string>> RunAsync(bool merges)
     {
         List<string> warnings = [];
-        if (backup.IsSalvage || backup.Cluster != cluster.ClusterName || cluster.State.Level < FeatureLevel.V090) return warnings;
+        if (backup.IsSalvage || backup.Cluster != cluster.ClusterName) return warnings;
         var own = Lineage.Of(cluster.ClusterName, cluster.State);
         long[] foreign = [.. backup.Lineage.Foundings.Except(own.Foundings).OrderDescending().Take(AdoptFoundings.MaxIds)];
-        var recovers = cluster.State.Level >= FeatureLevel.V0100 && (!merges || !own.Owns(backup.Lineage));
+        var recovers = !merges || !own.Owns(backup.Lineage);
         // The adoption comes second: it would make the next merge skip the recovery.
         if (recovers && !await TryRecoverAsync(warnings))
         {

@@ -52,7 +52,7 @@ internal sealed class SalvageWriter(
         {
             IsSalvage = true,
             SalvagedFounding = saved?.Header.FoundingId,
-            // Programs of 0.9.0 know no salvage, but take neither a backup in doubt nor another founding's for their own.
+            // In doubt and of no cluster's founding, so that neither a restore nor pruning takes it for a backup.
             Doubts = [new($"any record, as it is a salvage of node {header.Node}", [], [.. Enumerable.Range(0, partitions)])],
             Founding = Random.Shared.NextInt64(1, long.MaxValue),
         }.WithSettingsOf(state, links);

@@ -75,11 +75,11 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
             await foreach (var name in dynamo.ListBucketsAsync(StrictIn("")))
             {
                 buckets.Add(name);
-                if (buckets.Count > MaxListings && dynamo.CanListAll) return [null];
+                if (buckets.Count > MaxListings) return [null];
             }
             return [.. buckets];
         }
-        catch (DynamoQuorumException) when (dynamo.CanListAll)
+        catch (DynamoQuorumException)
         {
             return [null];
         }
@@ -106,8 +106,6 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
     {
         var read = RetryAsync(() => dynamo.GetAsync(key, StrictIn(key.Bucket)));
         if (!await Missing.TryAsync(key, read) || await read is not { IsFound: true } got) return null;
-        return got.HasMetadata
-            ? KeyRecord.Of(key, got, DateTimeOffset.UtcNow)
-            : throw new FailedException("a node is too old to report expiry: upgrade all nodes before you export");
+        return KeyRecord.Of(key, got, DateTimeOffset.UtcNow);
     }
 }

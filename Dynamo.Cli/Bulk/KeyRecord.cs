@@ -53,8 +53,8 @@ internal static class Fields
     public static readonly string[] PlainColumns = [Bucket, Key, .. OfValue, Siblings];
 
     /// <summary>
-    /// The CSV header of an export with items. It must lack one of <see cref="PlainColumns"/>: otherwise 0.6.0 would
-    /// ignore the sort column, and keep one item of each collection.
+    /// The CSV header of an export with items. It lacks one of <see cref="PlainColumns"/>, by which import
+    /// tells the two headers apart.
     /// </summary>
     public static readonly string[] ItemColumns = [Bucket, Key, Sort, .. OfValue, OtherSiblings];
 

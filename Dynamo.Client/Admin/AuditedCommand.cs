@@ -4,10 +4,7 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Client.Admin;
 
-/// <summary>
-/// Puts a command that nodes see only as reads and writes into a node's audit log. Nodes below feature level 0.9.0 can
-/// neither log it nor protect a bucket.
-/// </summary>
+/// <summary>Puts a command that nodes see only as reads and writes into a node's audit log.</summary>
 internal sealed class AuditedCommand(
     NodeQuestions nodes, NodeAddress contact, string command, TimeSpan timeout, CancellationToken cancellation)
 {
@@ -17,7 +14,6 @@ internal sealed class AuditedCommand(
     /// <exception cref="DynamoException">A bucket is protected, or too few nodes responded.</exception>
     public async Task StartAsync(ClusterDirectory cluster, params string[] buckets)
     {
-        if (cluster.State.Level < FeatureLevel.V090) return;
         // One protected bucket is enough for a refusal, and the names of all might not fit a message.
         var suspect = buckets.FirstOrDefault(bucket => Protection.WhyNot(cluster.State, bucket) is not null);
         // The contact refuses what it knows as protected, and logs that.

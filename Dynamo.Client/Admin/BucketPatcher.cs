@@ -52,17 +52,9 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
             }
         });
 
-    /// <summary>Below feature level 0.8.0, the check knows neither the other sites' keys nor the node's max-skew.</summary>
     /// <exception cref="DynamoBadRequestException">The cluster would refuse the patch.</exception>
-    public Task ValidateAsync(ClusterDirectory here, BucketPatch patch)
-    {
-        if (here.State.Level >= FeatureLevel.V080) return AskAsync(here, OrderFor(here, patch) with { IsDryRun = true });
-        if (patch[BucketOption.Feed] is not null && FeedRules.WhyTooOld(here.State.Level) is { } tooOld)
-            throw DynamoBadRequestException.Of(new(tooOld, Code: FailureCodes.Unsupported));
-        var context = new PatchContext(here.State.Members[here.Node], here.ClusterName, here.Defaults, TimeSpan.Zero, NowMs: 0);
-        return patch.ApplyTo(here.State, context).Refused is { } reason
-            ? throw new DynamoBadRequestException(reason) : Task.CompletedTask;
-    }
+    public Task ValidateAsync(ClusterDirectory here, BucketPatch patch) =>
+        AskAsync(here, OrderFor(here, patch) with { IsDryRun = true });
 
     // A concurrent change at another node may have won the merge.
     private static bool Holds(BucketPatch patch, ChangedBucket bucket) =>
@@ -76,15 +68,7 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
         var options = patch.SetsFields ? patch.Over(here.State.OptionsOf(patch.Bucket, here.Defaults)) : null;
         // The wire has no negative numbers.
         if (options?.WhyNot(patch.Bucket) is { } reason) throw new DynamoBadRequestException(reason);
-        // The older formats would drop the newer parts silently.
-        if (here.State.Level < FeatureLevel.V090 && patch.NewerPart is { } part)
-        {
-            throw DynamoBadRequestException.Of(new(
-                $"bucket {patch.Bucket}: {part} needs feature level 0.9.0, and the cluster is at {here.State.Level.Release()}",
-                Code: FailureCodes.Unsupported));
-        }
-        return here.State.Level >= FeatureLevel.V090 ? new PatchBucket(patch)
-            : new PatchWholeBucket(patch.With(options) with { IfVersion = null });
+        return new(patch);
     }
 
     // A removed node may still run, unaware of its removal, and coordinate writes under the former options.
@@ -94,7 +78,7 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
     // A site that is left out takes the bucket's writes until all its nodes know. It is named like an unreached node.
     private async Task<List<NodeId>> UnawareAsync(ClusterDirectory here, IEnumerable<string> sites)
     {
-        var confirmation = new OrderConfirmation(nodes, contact, here.State.Level, here.State.Links, timeout, cancellation);
+        var confirmation = new OrderConfirmation(nodes, contact, here.State.Links, timeout, cancellation);
         var unaware = new List<NodeId>();
         foreach (var site in sites)
             if (await confirmation.WhyUnconfirmedAsync(new(site, NeedsAll: true)).ConfigureAwait(false) is not null) unaware.Add(new(site));
@@ -103,30 +87,27 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
 
     private async Task SendAsync(ClusterDirectory here, BucketPatch patch, CommandSteps steps)
     {
-        var (whole, isAtomic) = (OrderFor(here, patch), here.State.Level >= FeatureLevel.V080);
-        if (!isAtomic) await ValidateAsync(here, patch).ConfigureAwait(false);
+        var order = OrderFor(here, patch);
         // The contact refuses what it knows as protected, and logs that.
         if (Protection.WhyNot(here.State, patch, here.Defaults) is null)
             await new ProtectionCheck(nodes, timeout, cancellation).RequireAllowedAsync(here, patch).ConfigureAwait(false);
-        foreach (var order in isAtomic ? [whole] : PatchBucket.LegacyOrders(whole.Patch))
-            if (whole.WasTried(await AskAsync(here, order).ConfigureAwait(false))) steps.Done($"{PatchBucket.Of(order)?.Patch}");
+        if (order.WasTried(await AskAsync(here, order).ConfigureAwait(false))) steps.Done($"{patch}");
     }
 
-    private async Task<IWireMessage> AskAsync(ClusterDirectory here, IWireMessage order)
+    private async Task<IWireMessage> AskAsync(ClusterDirectory here, PatchBucket order)
     {
-        var sent = PatchBucket.Of(order);
         try
         {
-            return sent?.Patch.Sites is null
+            return order.Patch.Sites is null
                 ? await nodes.AskGossiperAsync<BucketSet>(contact, order, timeout, cancellation).ConfigureAwait(false)
                 : await nodes.AskLinksAsync(contact, order, timeout, cancellation).ConfigureAwait(false);
         }
-        catch (DynamoUnavailableException e) when (e.IsTimeout && sent is not null)
+        catch (DynamoUnavailableException e) when (e.IsTimeout)
         {
-            var cause = await SilentSitesAsync(here, sent.Patch).ConfigureAwait(false) ?? e.Message;
-            throw new DynamoUnavailableException(sent.IsDryRun ? cause : $"{cause}; {sent.Patch} may still take effect")
+            var cause = await SilentSitesAsync(here, order.Patch).ConfigureAwait(false) ?? e.Message;
+            throw new DynamoUnavailableException(order.IsDryRun ? cause : $"{cause}; {order.Patch} may still take effect")
             {
-                MayHaveTakenEffect = !sent.IsDryRun,
+                MayHaveTakenEffect = !order.IsDryRun,
                 IsTimeout = true,
             };
         }

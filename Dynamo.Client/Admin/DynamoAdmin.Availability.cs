@@ -25,7 +25,7 @@ public sealed partial class DynamoAdmin
 
     /// <summary>
     /// Like <see cref="StopObstaclesAsync"/>, and if the node may stop, takes a lease from a majority of the ring. No other
-    /// node may stop until this one has restarted or the lease has expired. Below feature level 0.8.0 it only asks.
+    /// node may stop until this one has restarted or the lease has expired.
     /// </summary>
     /// <param name="contact">The node to ask for the members.</param>
     /// <param name="node">The node that is to stop.</param>
@@ -78,15 +78,14 @@ public sealed partial class DynamoAdmin
     }
 
     /// <returns>The vote is for the first node.</returns>
-    private async Task<(string[] Obstacles, StopLeaseVote? Vote)> CheckStopAsync(
+    private async Task<(string[] Obstacles, StopLeaseVote Vote)> CheckStopAsync(
         ClusterDirectory directory, NodeId[] nodes, TimeSpan timeout, CancellationToken cancellation)
     {
         directory = await _nodes.WithMovesAsync(directory, timeout, cancellation).ConfigureAwait(false);
         var statuses = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
         var running = statuses.Received.ToDictionary(status => status.Node);
-        var vote = directory.State.Level < FeatureLevel.V080 ? null
-            : new StopLeaseVote(_nodes, directory.State, [.. running.Keys], nodes[0], timeout, cancellation);
-        var rivals = vote is null ? [] : await vote.RivalsAsync().ConfigureAwait(false);
+        var vote = new StopLeaseVote(_nodes, directory.State, [.. running.Keys], nodes[0], timeout, cancellation);
+        var rivals = await vote.RivalsAsync().ConfigureAwait(false);
         var own = nodes.ToDictionary(node => node, node => running.Remove(node, out var status) ? status : null);
         var health = await Task.WhenAll(running.Values.Select(HealthAsync)).ConfigureAwait(false);
         var rule = new StopRule(directory.State, directory.Defaults, running.Keys.Zip(health).ToDictionary());
@@ -127,7 +126,7 @@ public sealed partial class DynamoAdmin
     /// <param name="timeout">How long to wait for each node.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <returns>The members that did not confirm the change. They learn it by gossip.</returns>
-    /// <exception cref="DynamoBadRequestException">The name is invalid, or the feature level is below 0.7.0.</exception>
+    /// <exception cref="DynamoBadRequestException">The name is invalid.</exception>
     /// <exception cref="DynamoUnavailableException">The contact did not answer in time.</exception>
     public async Task<IReadOnlyList<NodeId>> SetStaleReadsAsync(
         NodeAddress contact, string bucket, bool isAllowed, TimeSpan timeout, CancellationToken cancellation = default)
@@ -138,8 +137,6 @@ public sealed partial class DynamoAdmin
 
     private async Task<StoreGaps?> GapsAsync(ClusterState state, NodeStatus status, TimeSpan timeout, CancellationToken cancellation)
     {
-        if (state.Level < FeatureLevel.V070)
-            return status.Warnings.Any(w => w.StartsWith("refilling ", StringComparison.Ordinal)) ? StoreGaps.OfNewStore : StoreGaps.None;
         var report = await NodeQuestions.MaybeAsync(() => _nodes.AskAsync<GapsReport>(
             state.Members[status.Node], NodePaths.Refill, GapsRequest.Instance, timeout, cancellation)).ConfigureAwait(false);
         return report?.Gaps;

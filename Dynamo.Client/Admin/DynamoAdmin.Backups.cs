@@ -9,12 +9,12 @@ public sealed partial class DynamoAdmin
     /// <param name="contact">The node to ask.</param>
     /// <param name="timeout">How long to wait for each response.</param>
     /// <param name="cancellation">Cancels the wait.</param>
-    /// <returns>Null: no backup was made since the cluster reached feature level 0.8.0.</returns>
+    /// <returns>Null: the cluster knows of no backup.</returns>
     /// <exception cref="DynamoUnavailableException">The contact did not answer in time.</exception>
     public async Task<TimeSpan?> BackupAgeAsync(NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var state = (await _nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false)).State;
-        if (state.Level < FeatureLevel.V080 || state.Ring.To.IsNone) return null;
+        if (state.Ring.To.IsNone) return null;
         var last = await _nodes.AskGossiperAsync<LastBackup>(contact, new LastBackup(AgeMs: null), timeout, cancellation)
             .ConfigureAwait(false);
         return last.AgeMs is { } ageMs ? TimeSpan.FromMilliseconds(ageMs) : null;

@@ -77,7 +77,7 @@ public sealed partial class DynamoAdmin
 
     /// <summary>Sets whether a bucket refuses a drop, a restore into it, and a shorter TTL.</summary>
     /// <returns>The members that did not confirm the change. They learn it by gossip.</returns>
-    /// <exception cref="DynamoBadRequestException">The name is invalid, or the feature level is below 0.9.0.</exception>
+    /// <exception cref="DynamoBadRequestException">The name is invalid.</exception>
     /// <exception cref="DynamoUnavailableException">
     /// The contact did not answer in time, or no majority of the members has saved the protection.
     /// </exception>
@@ -102,7 +102,7 @@ public sealed partial class DynamoAdmin
     /// Every member must respond, unless the option has this value already. After a failure, the same call resumes the
     /// switch.
     /// </remarks>
-    /// <exception cref="DynamoBadRequestException">The bucket has keys, or the feature level is below 0.11.0.</exception>
+    /// <exception cref="DynamoBadRequestException">The bucket has keys.</exception>
     /// <exception cref="DynamoUnavailableException">A member did not respond in time.</exception>
     public Task SetLinearizableAsync(
         NodeAddress contact, string bucket, bool isLinearizable, TimeSpan timeout, CancellationToken cancellation = default)

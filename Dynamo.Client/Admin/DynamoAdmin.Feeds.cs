@@ -19,7 +19,7 @@ public sealed partial class DynamoAdmin
     /// <param name="cancellation">Cancels the wait.</param>
     /// <returns>The members that did not confirm the change. They learn it by gossip.</returns>
     /// <exception cref="DynamoBadRequestException">
-    /// The name or the retention is invalid, the cluster has 100 feeds, or its feature level is below 0.7.0.
+    /// The name or the retention is invalid, the cluster has 100 feeds.
     /// </exception>
     /// <exception cref="DynamoUnavailableException">The contact did not answer in time.</exception>
     public async Task<IReadOnlyList<NodeId>> SetFeedAsync(

@@ -37,7 +37,7 @@ public sealed partial class DynamoAdmin
     /// Sets a credential's right to a bucket or prefix, and waits until every reachable node enforces it. The first grant
     /// confines the credential for good.
     /// </summary>
-    /// <exception cref="DynamoBadRequestException">The change is invalid, or the feature level is below 0.9.0.</exception>
+    /// <exception cref="DynamoBadRequestException">The change is invalid.</exception>
     /// <exception cref="DynamoUnavailableException">The contact did not respond. The change may take effect.</exception>
     public Task<GrantReport> GrantAsync(
         NodeAddress contact, Grant grant, TimeSpan timeout, CancellationToken cancellation = default) =>

@@ -15,7 +15,7 @@ namespace Dynamo.Client.Admin;
 /// <param name="Declaration">What it indexes.</param>
 /// <param name="Status">Behind, if no follower responds.</param>
 /// <param name="Unreadable">The keys that <see cref="IndexQuery.Unreadable"/> finds, counted up to 1000.</param>
-/// <param name="Followers">The nodes that keep the index's cursor. From feature level 0.10.0 on, others share the following.</param>
+/// <param name="Followers">The nodes that keep the index's cursor. Others share the following.</param>
 /// <param name="Failure">Why it makes no progress; null: it does.</param>
 public sealed record IndexInfo(
     string Bucket, string Name, IndexDeclaration Declaration, IndexStatus Status, int Unreadable,
@@ -44,7 +44,7 @@ public sealed partial class DynamoAdmin
     /// <param name="cancellation">Cancels the wait.</param>
     /// <returns>The members that did not confirm the change. They learn it by gossip.</returns>
     /// <exception cref="DynamoBadRequestException">
-    /// An argument is invalid, the cluster has 100 indexes or feeds, or its feature level is below 0.9.0.
+    /// An argument is invalid, the cluster has 100 indexes or feeds.
     /// </exception>
     /// <exception cref="DynamoUnavailableException">The contact did not answer in time.</exception>
     public async Task<IReadOnlyList<NodeId>> DeclareIndexAsync(
@@ -113,16 +113,14 @@ public sealed partial class DynamoAdmin
             ? throw Indexes.MissingIndex.Refusal(changed.State, bucket, name) : changed;
     }
 
-    // A repeated declaration keeps its parser, and so its entries. A new one gets the newest that all sites can decode.
+    // A repeated declaration keeps its parser, and so its entries. A new one gets the newest.
     private async Task<IndexDeclaration> WithParserAsync(
         NodeAddress contact, string bucket, string name, IndexDeclaration declaration, TimeSpan timeout, CancellationToken stop)
     {
         var here = await _nodes.FormedDirectoryAsync(contact, timeout, stop).ConfigureAwait(false);
         var current = IndexGeneration.Of(here.State, bucket, name).Declaration;
         if (current is not null && current with { ReadsHourOffsets = false } == declaration) return current;
-        if (here.State.Level < FeatureLevel.V0100) return declaration;
-        var links = await _nodes.LinksAsync(here, timeout, stop).ConfigureAwait(false);
-        return declaration with { ReadsHourOffsets = EntryScopes.ArePeersUpgraded(links, here.ClusterName) };
+        return declaration with { ReadsHourOffsets = true };
     }
 
     /// <summary>
@@ -152,12 +150,11 @@ public sealed partial class DynamoAdmin
 
         async Task<IReadOnlySet<NodeId>> SetFenceAsync(string value)
         {
-            if (here.State.Level < FeatureLevel.V090) return ImmutableHashSet<NodeId>.Empty;
             var fence = new BucketPatch(bucket) { Index = (IndexBucket.DropRegister, value) };
             return await new FencePatcher(_nodes, timeout, stop).RunAsync(contact, fence).ConfigureAwait(false);
         }
 
-        // The deleted checkpoints tell the clients whose directory is outdated, and all clients below feature level 0.9.0.
+        // The deleted checkpoints tell the clients whose directory is outdated.
         async Task DeleteCheckpointsAsync()
         {
             var majority = IndexStore.MajorityOf(here, bucket);

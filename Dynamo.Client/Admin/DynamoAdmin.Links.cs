@@ -15,7 +15,7 @@ public sealed partial class DynamoAdmin
         NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var directory = await _nodes.DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
-        if (directory.State.Level < FeatureLevel.V060) return new DatacenterInfo(directory.ClusterName, [], default);
+        if (!directory.State.IsFounded) return new DatacenterInfo(directory.ClusterName, [], default);
         var own = await ReportAsync(node, timeout).ConfigureAwait(false);
         var others = await NodeQuestions.AskReachableAsync(
             directory, member => member.Id != directory.Node && !own.Item1.State.IsEmpty,
@@ -25,7 +25,7 @@ public sealed partial class DynamoAdmin
         async Task<Tuple<LinkReport, ClockShift>> ReportAsync(NodeAddress member, TimeSpan limit)
         {
             var sentAt = _nodes.Now;
-            var report = await _nodes.LinkReportAsync(member, directory.State.Level, limit, cancellation)
+            var report = await _nodes.LinkReportAsync(member, limit, cancellation)
                 .ConfigureAwait(false);
             return new(report, ClockShift.Of(sentAt, report.Now, _nodes.Now));
         }
@@ -46,7 +46,7 @@ public sealed partial class DynamoAdmin
     {
         var before = await _nodes.SiteAsync(contact, timeout, cancellation).ConfigureAwait(false);
         var (self, links, confirmation) =
-            await OrderAsync(contact, _ => new LinkOrder(newcomer), timeout, cancellation).ConfigureAwait(false);
+            await OrderAsync(contact, new LinkOrder(newcomer), timeout, cancellation).ConfigureAwait(false);
         var name = links.PeersOf(self).MaxBy(peer =>
             (links.Datacenters[peer].Contacts.Items.Contains(newcomer), links.Datacenters[peer].Id))
             ?? throw new DynamoBadRequestException($"the data centre at {newcomer} has unlinked {self}");
@@ -67,7 +67,7 @@ public sealed partial class DynamoAdmin
 
     /// <summary>
     /// Waits until each of two data centres has all records that the other held at the call, and serves reads. Both compare
-    /// their hash trees for that. A site of 0.6.0 vouches only for the writes that it has acknowledged.
+    /// their hash trees for that.
     /// </summary>
     /// <param name="contact">A node of one data centre.</param>
     /// <param name="datacenter">The name of the other.</param>
@@ -115,9 +115,7 @@ public sealed partial class DynamoAdmin
     /// </summary>
     /// <exception cref="DynamoException">The contact did not answer.</exception>
     public Task MergeCopiesAsync(NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default) =>
-        OrderAsync(
-            contact, level => level < FeatureLevel.V070 ? new LinkReportRequest(true) : new MergeOrder(), timeout,
-            cancellation);
+        OrderAsync(contact, new MergeOrder(), timeout, cancellation);
 
     /// <summary>
     /// Waits as <see cref="SyncAsync"/> does, then unlinks the named data centre from all. Both keep their data. A data
@@ -159,16 +157,14 @@ public sealed partial class DynamoAdmin
         here.Links.FirstOrDefault(link => link.Name == datacenter)
         ?? throw new DynamoBadRequestException($"{here.Name} has no link to a data centre called {datacenter}");
 
-    /// <summary>Makes recovery points wait for new proofs. Below level 0.7.0 they cannot be made to.</summary>
+    /// <summary>Makes recovery points wait for new proofs.</summary>
     /// <remarks>With a peer, both points of that link wait. With an empty name, this site's points in all others.</remarks>
     /// <returns>False: the order may not have arrived.</returns>
     internal async Task<bool> TryDemandProofAsync(NodeAddress contact, string peer, CancellationToken stop)
     {
         try
         {
-            await OrderAsync(
-                contact, level => level < FeatureLevel.V070 ? new LinkReportRequest(false) : new ProofOrder(peer),
-                2 * LinkPollTimeout, stop).ConfigureAwait(false);
+            await OrderAsync(contact, new ProofOrder(peer), 2 * LinkPollTimeout, stop).ConfigureAwait(false);
             return true;
         }
         catch (DynamoException)
@@ -180,19 +176,17 @@ public sealed partial class DynamoAdmin
     private async Task UnlinkDurablyAsync(NodeAddress contact, string site, bool isForced, TimeSpan timeout, CancellationToken stop)
     {
         var (self, _, confirmation) = await OrderAsync(
-            contact, level => isForced && level >= FeatureLevel.V070 ? new GiveUpOrder(site) : new UnlinkOrder(site), timeout, stop)
+            contact, isForced ? new GiveUpOrder(site) : new UnlinkOrder(site), timeout, stop)
             .ConfigureAwait(false);
         await confirmation.DemandAsync(new(self, NeedsAll: false), $"{site} is unlinked at {contact}, but a lost disk could undo that")
             .ConfigureAwait(false);
     }
 
     private async Task<(string Name, LinkState Links, OrderConfirmation Confirmation)> OrderAsync(
-        NodeAddress contact, Func<FeatureLevel, IWireMessage> order, TimeSpan timeout, CancellationToken stop)
+        NodeAddress contact, IWireMessage order, TimeSpan timeout, CancellationToken stop)
     {
         var directory = await _nodes.RingDirectoryAsync(contact, timeout, stop).ConfigureAwait(false);
-        if (Linking.WhyTooOld(directory.ClusterName, directory.State) is { } reason)
-            throw new DynamoBadRequestException(reason);
-        var report = await _nodes.AskLinksAsync(contact, order(directory.State.Level), timeout, stop).ConfigureAwait(false);
-        return (directory.ClusterName, report.State, new(_nodes, contact, directory.State.Level, report.State, timeout, stop));
+        var report = await _nodes.AskLinksAsync(contact, order, timeout, stop).ConfigureAwait(false);
+        return (directory.ClusterName, report.State, new(_nodes, contact, report.State, timeout, stop));
     }
 }

@@ -46,13 +46,12 @@ public sealed partial class DynamoAdmin
 
     /// <summary>Compares the records that a node set aside with their replicas, and changes nothing.</summary>
     /// <returns>One count for each bucket, by name.</returns>
-    /// <exception cref="DynamoException">The node did not respond, or the feature level is below 0.9.0.</exception>
+    /// <exception cref="DynamoException">The node did not respond.</exception>
     /// <inheritdoc cref="RestoreOldRecordsAsync" path="/param"/>
     public async Task<IReadOnlyList<OldRecordCount>> CountOldRecordsAsync(
         MemberInfo node, string? bucket, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        if (await CheckAndGetLevelAsync(node, bucket, timeout, cancellation).ConfigureAwait(false) < FeatureLevel.V090)
-            throw new DynamoBadRequestException("counting old records needs feature level 0.9.0");
+        CheckBucket(bucket);
         var sums = new SortedDictionary<string, OldRecordCount>(StringComparer.Ordinal);
         for (var query = new SetAsideQuery(bucket ?? "", null); ;)
         {
@@ -67,19 +66,15 @@ public sealed partial class DynamoAdmin
         }
     }
 
-    private async Task<FeatureLevel> CheckAndGetLevelAsync(
-        MemberInfo node, string? bucket, TimeSpan timeout, CancellationToken stop) =>
-        bucket is not null && StorageKey.WhyNotBucket(bucket) is { } why ? throw new DynamoBadRequestException(why)
-            : (await DirectoryAsync(node.Address, timeout, stop).ConfigureAwait(false)).State.Level;
+    private static void CheckBucket(string? bucket)
+    {
+        if (bucket is not null && StorageKey.WhyNotBucket(bucket) is { } why) throw new DynamoBadRequestException(why);
+    }
 
     internal async Task<long> RunSetAsideAsync(
         MemberInfo node, string? bucket, SetAsideOrder order, TimeSpan timeout, CancellationToken stop)
     {
-        var level = await CheckAndGetLevelAsync(node, bucket, timeout, stop).ConfigureAwait(false);
-        // Without roll calls no store is found to be old, and the node may not know the request.
-        if (level < FeatureLevel.V080) return 0;
-        // Below this level, no discard needs consent.
-        if (level < FeatureLevel.V090) order = new(order.Restores, order.Bucket, null);
+        CheckBucket(bucket);
         for (var records = 0L; ;)
         {
             var page = await AskUpkeepAsync<SetAsidePage>(node, order, timeout, stop).ConfigureAwait(false);

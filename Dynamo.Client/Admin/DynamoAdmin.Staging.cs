@@ -12,7 +12,7 @@ public sealed partial class DynamoAdmin
     /// <inheritdoc cref="StatusAsync"/>
     public async Task SplitAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var before = await DemandLevelAsync(node, "a split", timeout, cancellation).ConfigureAwait(false);
+        var before = await _nodes.RingDirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
         await _nodes.AskGossiperAsync<ChangeAccepted>(node, StageSplit.Instance, timeout, cancellation).ConfigureAwait(false);
         await UntilSavedAsync(before, SavedChange.OfSplit(before.State), timeout, cancellation).ConfigureAwait(false);
     }
@@ -31,7 +31,7 @@ public sealed partial class DynamoAdmin
     public async Task<IReadOnlyList<NodeId>> CommitWhenPossibleAsync(
         NodeAddress contact, PlanReport plan, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var cluster = await DemandLevelAsync(contact, "a plan that waits", timeout, cancellation).ConfigureAwait(false);
+        var cluster = await _nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         var accepted = await _nodes.AskGossiperAsync<ChangeAccepted>(
             contact, new CommitWhenPossible(new(plan.BaseEpoch, plan.Plan.Id)), timeout, cancellation).ConfigureAwait(false);
         await UntilSavedAsync(cluster, SavedChange.OfWaitingPlan(cluster.State), timeout, cancellation).ConfigureAwait(false);
@@ -76,13 +76,5 @@ public sealed partial class DynamoAdmin
             || await this.StatusOfAsync(node, timeout, cancellation).ConfigureAwait(false) is not null;
         return !isAlive ? null : node.Status == MemberState.Joining ? $"node {node.Id} is alive and waits to join"
             : $"node {node.Id} is alive: 'dynamo admin leave {node.Id}' loses no data";
-    }
-
-    private async Task<ClusterDirectory> DemandLevelAsync(
-        NodeAddress node, string feature, TimeSpan timeout, CancellationToken cancellation)
-    {
-        var cluster = await _nodes.RingDirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
-        return cluster.State.Level >= FeatureLevel.V080 ? cluster : throw new DynamoBadRequestException(
-            $"{feature} needs feature level 0.8.0, and the cluster is at {cluster.State.Level.Release()}");
     }
 }

@@ -102,8 +102,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
         var silent = directory.State.Ring.Serving.Nodes.Except(statuses.Received.Select(s => s.Node)).ToHashSet();
         var verifier = new Verifier(
             directory, silent,
-            (node, range) => _nodes.AskAsync<ScanPage>(node, NodePaths.Replica, range, timeout, cancellation),
-            (node, key) => _nodes.AskAsync<KeyReport>(node, NodePaths.Replica, key, timeout, cancellation));
+            (node, range) => _nodes.AskAsync<ScanPage>(node, NodePaths.Replica, range, timeout, cancellation));
         for (var partition = 0; partition < directory.State.Ring.Serving.PartitionCount; partition++)
         {
             await verifier.CompareAsync(partition).ConfigureAwait(false);

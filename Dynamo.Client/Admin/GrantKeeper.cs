@@ -15,8 +15,7 @@ internal sealed class GrantKeeper(NodeQuestions nodes, NodeAddress contact, Time
     private readonly StateSpread _spread = new(nodes, contact, timeout, cancellation);
 
     public static string? WhyUnreadable(ClusterDirectory directory) =>
-        directory.IsWhole || directory.State.Level < FeatureLevel.V090
-        ? null : "the grants cannot be read, because the cluster's state is too large for one message";
+        directory.IsWhole ? null : "the grants cannot be read, because the cluster's state is too large for one message";
 
     public async Task<GrantReport> ReadAsync()
     {
@@ -37,11 +36,7 @@ internal sealed class GrantKeeper(NodeQuestions nodes, NodeAddress contact, Time
     {
         var here = await SpreadAsync().ConfigureAwait(false);
         var change = choose(GrantEntries.All(EntriesOf(here)));
-        if (change.WhyInvalid(here.State.Level) is { } reason)
-        {
-            throw DynamoBadRequestException.Of(
-                new(reason, Code: here.State.Level < FeatureLevel.V090 ? FailureCodes.Unsupported : FailureCodes.BadRequest));
-        }
+        if (change.WhyInvalid() is { } reason) throw new DynamoBadRequestException(reason);
         await SendAsync(change).ConfigureAwait(false);
         steps.Done($"{change} at {here.Node}");
         here = await SpreadAsync().ConfigureAwait(false);
@@ -91,15 +86,12 @@ internal sealed class GrantKeeper(NodeQuestions nodes, NodeAddress contact, Time
         var hash = GrantEntries.HashOf(entries);
         if (hash == 0) return new(entries, _spread.Unreached, []);
         // A node enforces the grants of every state that it saves.
-        var confirmsSaves = change is not null && here.State.Level >= FeatureLevel.V0100;
-        var unsaved = confirmsSaves ? await UnsavedAsync(here, change!).ConfigureAwait(false) : [];
-        var query = new EnforcementQuery(Saves: change is not null && !confirmsSaves);
+        var unsaved = change is null ? [] : await UnsavedAsync(here, change).ConfigureAwait(false);
+        var query = new EnforcementQuery();
         var responses = await NodeQuestions.AskReachableAsync(
             here, member => !_spread.Unreached.Contains(member.Id) && !unsaved.Contains(member.Id),
             member => nodes.AskGossiperAsync<Enforcement>(member.Address, query, timeout, cancellation)).ConfigureAwait(false);
-        // At lower levels, a node shows only the hash of the grants that it has saved, and 0 if it could not.
-        if (query.Saves && responses.Received.All(response => response.Hash == 0)) throw SaveConfirmation.Unsaved();
-        var unconfirmed = confirmsSaves ? unsaved : responses.Keys.Where(node => responses[node]?.Hash != hash);
+        var unconfirmed = change is not null ? unsaved : responses.Keys.Where(node => responses[node]?.Hash != hash);
         var warnings = from response in responses
                        from text in response.Value?.Warnings ?? []
                        group response.Key by text into same

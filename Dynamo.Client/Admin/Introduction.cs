@@ -26,7 +26,7 @@ internal sealed class Introduction(NodeQuestions nodes, NodeAddress contact, Nod
         var clock = Stopwatch.StartNew();
         while (!ours.State.Members.ContainsKey(theirs.Node))
         {
-            if (clock.Elapsed > RefusalPause && await NodeQuestions.MaybeAsync(() => RefusalAsync(ours, theirs)).ConfigureAwait(false) is { Length: > 0 } refusal)
+            if (clock.Elapsed > RefusalPause && await NodeQuestions.MaybeAsync(() => RefusalAsync(theirs)).ConfigureAwait(false) is { Length: > 0 } refusal)
                 throw new DynamoBadRequestException(refusal);
             if (clock.Elapsed > timeout) throw new DynamoUnavailableException($"node {theirs.Node} at {newcomer} did not become known to the cluster within {timeout.TotalSeconds:0.###}s");
             nodes.Introduce(contact, newcomer);
@@ -37,10 +37,8 @@ internal sealed class Introduction(NodeQuestions nodes, NodeAddress contact, Nod
         return theirs.Node;
     }
 
-    private async Task<string> RefusalAsync(ClusterDirectory ours, ClusterDirectory theirs)
+    private async Task<string> RefusalAsync(ClusterDirectory theirs)
     {
-        if (ours.State.Level < FeatureLevel.V060)
-            return LegacyTexts.RefusalOf(theirs.Node, (await nodes.StatusAsync(contact, timeout, cancellation).ConfigureAwait(false)).Warnings) ?? "";
         var query = new RefusalQuery(theirs.Node, theirs.State.Members[theirs.Node].Address);
         return (await nodes.AskGossiperAsync<RefusalReport>(contact, query, timeout, cancellation).ConfigureAwait(false)).Reason;
     }

@@ -79,10 +79,6 @@ internal sealed class LinearizableCommand(
         var isPatched = false;
         var patch = PatchFor(here);
         if (!patch.IsEmpty) await _patcher.ValidateAsync(here, patch).ConfigureAwait(false);
-        // A node of 0.11.0 refuses another N once the switch has begun.
-        var options = here.State.OptionsOf(bucket, here.Defaults);
-        if (here.State.Level < FeatureLevel.V0120 && patch.Over(options).Quorum.N != options.Quorum.N)
-            await PatchOnceAsync(here).ConfigureAwait(false);
         here = await SwitchAsync(beforeFinish: PatchOnceAsync).ConfigureAwait(false);
         steps.Done($"bucket {bucket} {Flag}");
         // Another command may have finished the switch.

@@ -54,11 +54,9 @@ internal sealed class NodeQuestions(ActorSystem system)
         return readsLinks ? its.State with { Links = await this.LinksAsync(its, timeout, cancellation).ConfigureAwait(false) } : its.State;
     }
 
-    /// <summary>The node's report with its links and marks, in the format that its cluster's level allows.</summary>
-    public async Task<LinkReport> LinkReportAsync(
-        NodeAddress node, FeatureLevel level, TimeSpan timeout, CancellationToken stop) =>
-        level < FeatureLevel.V070 ? await AskLinksAsync(node, new LinkReportRequest(true), timeout, stop).ConfigureAwait(false)
-        : (await AskAsync<SiteReport>(NodePaths.LinksAt(system, node), node, new SiteReportRequest(), timeout, stop)
+    /// <summary>The node's report with its links and marks.</summary>
+    public async Task<LinkReport> LinkReportAsync(NodeAddress node, TimeSpan timeout, CancellationToken stop) =>
+        (await AskAsync<SiteReport>(NodePaths.LinksAt(system, node), node, new SiteReportRequest(), timeout, stop)
             .ConfigureAwait(false)).Report;
 
     /// <summary>The completeness of the node's data centre. No other node is asked.</summary>
@@ -178,8 +176,8 @@ internal sealed class NodeQuestions(ActorSystem system)
     private async Task<SiteCompleteness> SiteAsync(
         NodeAddress node, ClusterDirectory directory, TimeSpan timeout, CancellationToken cancellation)
     {
-        if (!directory.State.LacksLinks) return new(directory.ClusterName, directory.State);
-        var report = await LinkReportAsync(node, directory.State.Level, timeout, cancellation).ConfigureAwait(false);
+        if (!directory.State.LacksMoves) return new(directory.ClusterName, directory.State);
+        var report = await LinkReportAsync(node, timeout, cancellation).ConfigureAwait(false);
         return new(directory.ClusterName, report.State, report.Site);
     }
 

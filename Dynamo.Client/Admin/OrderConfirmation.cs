@@ -4,10 +4,10 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Client.Admin;
 
-/// <summary>Waits until enough nodes of a site have saved an order. Below feature level 0.8.0, nodes cannot tell.</summary>
-/// <remarks>The level and the links are the contact's, after the order.</remarks>
+/// <summary>Waits until enough nodes of a site have saved an order.</summary>
+/// <remarks>The links are the contact's, after the order.</remarks>
 internal sealed class OrderConfirmation(
-    NodeQuestions nodes, NodeAddress contact, FeatureLevel level, LinkState ordered, TimeSpan timeout, CancellationToken cancellation)
+    NodeQuestions nodes, NodeAddress contact, LinkState ordered, TimeSpan timeout, CancellationToken cancellation)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
@@ -17,7 +17,6 @@ internal sealed class OrderConfirmation(
     /// <returns>Null: the site has confirmed the order.</returns>
     public async Task<string?> WhyUnconfirmedAsync(ConfirmOrders request)
     {
-        if (level < FeatureLevel.V080) return null;
         var deadline = nodes.Now + (timeout < MaxWait ? timeout : MaxWait);
         var reasons = await new UntilAllKnow(PollInterval, PollInterval, pause => nodes.Pause(pause, cancellation))
             .RunAsync(() => PollAsync(request), _ => nodes.Now >= deadline).ConfigureAwait(false);

@@ -5,7 +5,7 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Client.Admin;
 
-/// <summary>Ends a command by waiting until its <see cref="SavedChange"/> is done. Below feature level 0.10.0, nodes cannot tell.</summary>
+/// <summary>Ends a command by waiting until its <see cref="SavedChange"/> is done.</summary>
 /// <remarks>The directory is that of the node that took the change.</remarks>
 internal sealed class SaveConfirmation(
     NodeQuestions nodes, ClusterDirectory here, SavedChange change, TimeSpan timeout, CancellationToken cancellation)
@@ -37,7 +37,6 @@ internal sealed class SaveConfirmation(
     private async Task<MemberResponses<ClusterState>> RunAsync(IReadOnlyList<NodeId> skipped, TimeSpan headStart, TimeSpan grace)
     {
         var saved = new MemberResponses<ClusterState>();
-        if (here.State.Level < FeatureLevel.V0100) return saved;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var members = here.State.Present.Where(member => !here.Unreachable.Contains(member.Id) && !skipped.Contains(member.Id));
         var saves = members.ToDictionary(

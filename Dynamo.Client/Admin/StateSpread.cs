@@ -17,7 +17,7 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
     // Not asked again, so that a dead node costs one timeout.
     private readonly HashSet<NodeId> _silent = [];
 
-    /// <summary>The states that are compared include the links, which the directory of an older node lacks.</summary>
+    /// <summary>The states that are compared include the links, which a very large directory lacks.</summary>
     public bool ReadsLinks { get; init; }
 
     /// <summary>The ring is compared, which even a founder that has met too few others may change.</summary>

@@ -15,7 +15,7 @@ public sealed class StopPermission
     /// <summary>One line for each obstacle; empty: the node may stop.</summary>
     public IReadOnlyList<string> Obstacles { get; }
 
-    /// <summary>False if there are obstacles, the node is no longer a member, or the feature level is below 0.8.0.</summary>
+    /// <summary>False if there are obstacles, or the node is no longer a member.</summary>
     public bool IsLeased { get; }
 }
 

@@ -15,16 +15,10 @@ internal sealed record TopDocument(
 {
     public const int DefaultRows = 10;
 
-    /// <exception cref="DynamoException">The feature level is too low, or no member responds.</exception>
+    /// <exception cref="DynamoException">No member responds.</exception>
     public static async Task<TopDocument> ReadAsync(
         DynamoAdmin admin, ClusterInfo cluster, int rows, TimeSpan timeout, CancellationToken cancellation)
     {
-        if (cluster.Directory.State.Level is < FeatureLevel.V090 and var level)
-        {
-            throw DynamoBadRequestException.Of(
-                new($"the cluster is at feature level {level.Release()}, and top needs 0.9.0",
-                    Code: FailureCodes.Unsupported));
-        }
         var reports = await admin.Nodes.AskAllAsync(
             cluster.Directory,
             member => admin.Nodes.AskRootAsync<TopReport>(member.Address, new TopRequest(), timeout, cancellation),

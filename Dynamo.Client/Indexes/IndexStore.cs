@@ -98,13 +98,13 @@ internal sealed class IndexStore
                 $"indexes need siblings: run 'dynamo admin bucket {store.Layout.Bucket} --conflicts siblings'");
     }
 
-    /// <summary>Counts the majority itself where a coordinator cannot: below level 0.9.0, and with fewer than N nodes.</summary>
+    /// <summary>Counts the majority itself where a coordinator cannot: with fewer than N nodes.</summary>
     public static RequestSettings MajorityOf(ClusterDirectory site, string bucket)
     {
         var settings = RequestSettings.Majority with { IsBulk = true };
         var nodes = site.State.Ring.To.IsNone ? int.MaxValue : site.State.Ring.To.Nodes.Count;
         var n = site.State.OptionsOf(bucket, site.Defaults).Quorum.N;
-        if (site.State.Level >= FeatureLevel.V090 && nodes >= n) return settings;
+        if (nodes >= n) return settings;
         var majority = QuorumRules.Majority(Math.Min(n, nodes));
         return settings with { IsMajority = false, R = majority, PR = majority, W = majority, PW = majority };
     }

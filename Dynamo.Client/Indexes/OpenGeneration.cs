@@ -58,18 +58,13 @@ internal sealed class OpenGeneration
         await _catchUp.JoinAsync(deadline, stop).ConfigureAwait(false);
     }
 
-    // The caller indexes the changes since the saved checkpoint itself if the owners are late, or the cluster has none.
+    // The caller indexes the changes since the saved checkpoint itself if the owners are late.
     private async Task CatchUpOnceAsync()
     {
         using var stop = new CancellationTokenSource();
         try
         {
             var state = (await _client.DirectoryAsync(Definition.Site, stop.Token).ConfigureAwait(false)).State;
-            if (state.Level < FeatureLevel.V0100)
-            {
-                await FollowAsync(stop.Token).ConfigureAwait(false);
-                return;
-            }
             var (bucket, name, _) = Definition.Generation;
             var owners = new OwnersCatchUp(_client, new(bucket, name, Definition.Generation.Label), stop.Token).RunAsync(state.Present);
             if (await Task.WhenAny(owners, _client.PauseAsync(OwnersPatience, stop.Token)).ConfigureAwait(false) == owners) return;

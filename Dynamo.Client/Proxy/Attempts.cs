@@ -22,16 +22,12 @@ internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counte
         call.Node = node;
         // A large put is slow at any node.
         if (call.Steering is not null && !Outbox.IsLarge(call.Request)) cluster.Router.Lags.Sent(node, _lastId, now);
-        var level = cluster.Directory?.State.Level;
         var request = call.Request with
         {
             Id = _lastId,
             TimeoutMs = (int)timeout.TotalMilliseconds,
-            WantsCodes = level >= FeatureLevel.V060,
-            RequiresLinearizable = call.Request.RequiresLinearizable && level >= FeatureLevel.V0120,
-            Stale = level >= FeatureLevel.V070 ? cluster.StaleOf(call.Request) : StaleReads.Never,
+            Stale = cluster.StaleOf(call.Request),
         };
-        if (request is ListRequest list && level >= FeatureLevel.V070) request = list with { KnowsItems = true };
         outbox.Add(node, isAgain && request is PutRequest { Terms: { Operation: not null } terms } update
             ? update with { Terms = terms with { IsAgain = true } } : request);
     }
@@ -44,7 +40,7 @@ internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counte
         _probes[node] = _lastId;
         outbox.Add(node, new GetRequest(_lastId, key, QuorumOverrides.None, (int)timeout.TotalMilliseconds)
         {
-            IsContextOnly = cluster.Directory?.State.Level >= FeatureLevel.V060,
+            IsContextOnly = true,
         });
     }
 

@@ -169,7 +169,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private void Begin(Call call, RequestLimits limits, TimeSpan now)
     {
-        if ((limits.Validate(call.Request) ?? WhyNoItems(call.Request)) is { } reason)
+        if (limits.Validate(call.Request) is { } reason)
         {
             End(call, DynamoBadRequestException.Of(reason));
             return;
@@ -184,12 +184,6 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _hedges.Began(call);
         if (_hedges.HasPending && !_isHedgeTimerSet) SetHedgeTimer();
     }
-
-    // An older node would drop the whole batch. A cluster without a ring has no level yet.
-    private Violation? WhyNoItems(ClientRequest request) =>
-        request.Key.IsItem && _cluster.Directory is { State.Ring.Serving.IsNone: false } cluster
-        && ItemSupport.WhyTooOld(cluster.ClusterName, cluster.State.Level) is { } reason
-            ? new(reason, "sort", Code: FailureCodes.Unsupported) : null;
 
     private NodeId? SharingNode(Call call, BucketOptions bucket, TimeSpan now) => SharedRequests.Include(call.Request, bucket)
         ? _router.Sharing(call.Request.Key, bucket.Quorum.N, _backlogOf, _queue.SoonInFlight, now) : null;
@@ -218,7 +212,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             Hold(call, new CallStep.Send(node, timeout, isAgain));
             return;
         }
-        var refusal = _cluster.WhyNotLinearizable(call.Request) ?? _cluster.WhyNoSiblings(call.Request);
+        var refusal = _cluster.WhyNoSiblings(call.Request);
         if (refusal is null)
         {
             _attempts.Send(call, node, timeout, isAgain, now);

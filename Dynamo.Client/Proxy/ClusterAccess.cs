@@ -159,14 +159,6 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         return _informed.IsLinearizable(request.BucketName) ? StaleReads.Never : request.Stale;
     }
 
-    /// <summary>
-    /// Below feature level 0.12.0, nodes cannot be told that a request requires a linearizable bucket.
-    /// </summary>
-    /// <returns>Null: the request may be sent.</returns>
-    public Violation? WhyNotLinearizable(ClientRequest request) =>
-        request.RequiresLinearizable && Directory!.State.Level < FeatureLevel.V0120
-            ? Directory.State.WhyNotLinearizable(request.BucketName, Directory.Node) : null;
-
     /// <summary>The refusal of a write that relies on siblings, in a bucket that would discard them.</summary>
     /// <returns>Null: the request may be sent.</returns>
     public Violation? WhyNoSiblings(ClientRequest request)

@@ -15,7 +15,7 @@ internal sealed class CursorRenewal(string bucket, FeedMembers members, FeedProg
     /// <exception cref="DynamoUnavailableException">Too few members respond to tell.</exception>
     public async Task<string?> WhyExpiredAsync(NodeId reporter, FeedReport report, IReadOnlyCollection<NodeId> all)
     {
-        if (members.Directory.State.Level < FeatureLevel.V080 || !report.Feed.IsOn) return progress.WhyExpired(report);
+        if (!report.Feed.IsOn) return progress.WhyExpired(report);
         if (report.Feed.Id > progress.Cursor.FeedId)
             return CauseIn(await AskAsync(reporter).ConfigureAwait(false)) ?? progress.WhyExpired(report);
         for (var deadline = members.Now + timeout; members.Now < deadline;)

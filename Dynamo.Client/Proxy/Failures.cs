@@ -15,7 +15,7 @@ internal static class Failures
 
     /// <summary>A node did not carry a write out. But another node may have carried the same write out before.</summary>
     public static DynamoException Unclear(RequestFailed refusal) =>
-        new DynamoUnavailableException($"{refusal.Reason.Replace(LegacyTexts.NothingWritten, "", StringComparison.Ordinal)}, and a node that was sent this write before did not answer: the write may have taken effect") { IsTimeout = true, MayHaveTakenEffect = true };
+        new DynamoUnavailableException($"{refusal.Reason.Replace(UnwrittenTexts.NothingWritten, "", StringComparison.Ordinal)}, and a node that was sent this write before did not answer: the write may have taken effect") { IsTimeout = true, MayHaveTakenEffect = true };
 
     /// <summary>The time of a call was over before the client came to send it.</summary>
     public static DynamoException Unsent(Call call, int inFlight) => new DynamoOverloadedException(

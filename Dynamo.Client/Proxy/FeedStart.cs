@@ -32,8 +32,6 @@ internal sealed class FeedStart(DynamoWatch watch, FeedMembers members, TimeSpan
         await members.ConnectAsync(timeout).ConfigureAwait(false);
         var cluster = members.Directory;
         if (cluster.Limits.ValidatePrefix(watch.Prefix.Length) is { } prefix) throw DynamoBadRequestException.Of(prefix);
-        if (FeedRules.WhyTooOld(cluster.State.Level) is { } old)
-            throw DynamoBadRequestException.Of(new(old, Code: FailureCodes.Unsupported));
         var scope = FeedCursor.ScopeOf(cluster.ClusterName, watch.Bucket, watch.Prefix.Span);
         return given is null ? await NewCursorAsync(scope).ConfigureAwait(false)
             : given.Scope == scope ? given

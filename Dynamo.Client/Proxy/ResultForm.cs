@@ -49,7 +49,6 @@ internal static class ResultForm
             Metadata = got.Metadata is { Values: { IsEmpty: false } values }
                 ? [.. values.Select(v => new ValueMetadata(v.Content?.Type, v.Content?.Encoding, TtlOf(v.TtlMs)))] : [],
             DataTtl = TtlOf(got.Metadata?.DataTtlMs ?? 0),
-            HasMetadata = got.Metadata is not null,
             MayBeStale = got.MayBeStale,
             IsSettled = got.IsSettled,
         };

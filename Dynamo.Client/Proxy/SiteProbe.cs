@@ -87,12 +87,6 @@ internal sealed class SiteProbe(CompletionQueue site, SiteChoice choice, DynamoC
         var asksAll = quorum.Count < QuorumOf(directory);
         _responses.Clear();
         _view = _view with { Name = directory.ClusterName };
-        // Older nodes have no links, and cannot read the request.
-        if (directory.State.Level < FeatureLevel.V060)
-        {
-            Reached(directory);
-            return;
-        }
         foreach (var member in present.Where(m => asksAll || quorum.Contains(m.Id) || _monitor.IsSuspect(m.Id))) Ask(member);
         if (present.FirstOrDefault(member => quorum.Contains(member.Id)) is { } witness)
             NodePaths.GossiperAt(Context.System, witness.Address).Tell(new DirectoryRequest(_stateHash));

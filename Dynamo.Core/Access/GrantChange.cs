@@ -15,15 +15,14 @@ internal sealed record GrantChange(ImmutableArray<Grant> Grants, bool? DeniesByD
     private const long RestoredVersion = 1;
 
     /// <summary>The refusals that need no node.</summary>
-    public string? WhyInvalid(FeatureLevel level) => level < FeatureLevel.V090
-        ? $"the cluster is at feature level {level.Release()}, and grants need 0.9.0"
-        : Grants.Select(grant => grant.WhyInvalid()).FirstOrDefault(reason => reason is not null);
+    public string? WhyInvalid() =>
+        Grants.Select(grant => grant.WhyInvalid()).FirstOrDefault(reason => reason is not null);
 
     /// <summary>Applies all parts or none.</summary>
     /// <param name="nowMs">Milliseconds since 1970. Orders the changes at nodes that are cut off from each other.</param>
     public (ClusterState State, string? Refused) ApplyTo(ClusterState state, long nowMs)
     {
-        if (WhyInvalid(state.Level) is { } invalid) return (state, invalid);
+        if (WhyInvalid() is { } invalid) return (state, invalid);
         var entries = state.Entries;
         foreach (var grant in Grants)
         {

@@ -15,9 +15,8 @@ internal sealed record LeafPage(Dictionary<StorageKey, ulong> Digests, int Leave
 
     /// <summary>Takes as many whole leaves as fit. Only the first leaf is ever cut.</summary>
     /// <param name="leaves">The keys of each leaf, in order. They are enumerated only until the page is full.</param>
-    /// <param name="canCut">False: peers do not support cuts, so the first leaf is taken whole, however large.</param>
     /// <param name="upTo">Cuts the first leaf at this key at the latest.</param>
-    public static LeafPage Of(IEnumerable<IEnumerable<KeySummary>> leaves, int maxBytes, bool canCut, StorageKey? upTo)
+    public static LeafPage Of(IEnumerable<IEnumerable<KeySummary>> leaves, int maxBytes, StorageKey? upTo)
     {
         var (digests, room, whole) = (new Dictionary<StorageKey, ulong>(), new ByteBudget(maxBytes), 0);
         foreach (var leaf in leaves)
@@ -28,7 +27,7 @@ internal sealed record LeafPage(Dictionary<StorageKey, ulong> Digests, int Leave
                 if (upTo is { } end && StorageKey.Compare(summary.Key, end) > 0) break;
                 var fits = room.TryTake(summary.Key.Encoded.Length + DigestBytes);
                 if (!fits && whole > 0) return new(digests, whole);
-                if (!fits && canCut)
+                if (!fits)
                 {
                     cut = taken[^1].Key;
                     break;

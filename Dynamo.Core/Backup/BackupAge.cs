@@ -13,7 +13,6 @@ internal static class BackupAge
     /// <summary>The last announcement wins, so that one with a clock far ahead does not hide all later ones.</summary>
     public static ClusterState Note(ClusterState state, long ageMs, long nowMs)
     {
-        if (state.Level < FeatureLevel.V080) return state;
         var began = new ByteWriter();
         began.Count(Math.Max(0, nowMs - ageMs));
         var version = Math.Max(state.Entries[EntryTag.LastBackup, ""].Version + 1, nowMs);

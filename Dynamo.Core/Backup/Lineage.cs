@@ -8,7 +8,7 @@ namespace Dynamo.Core.Backup;
 /// <param name="Former">The foundings that the cluster has merged with or restored.</param>
 internal sealed record Lineage(string Cluster, long Founding, IReadOnlyList<long> Former)
 {
-    /// <summary>Stands for the founding of every backup that was made below feature level 0.9.0.</summary>
+    /// <summary>The founding of a backup whose manifest names none.</summary>
     public const long NoId = 0;
 
     public IEnumerable<long> Foundings => Former.Prepend(Founding);
@@ -17,23 +17,20 @@ internal sealed record Lineage(string Cluster, long Founding, IReadOnlyList<long
     public bool Owns(Lineage backup) =>
         backup.Cluster == Cluster && (backup.Founding == Founding || Former.Contains(backup.Founding));
 
-    public static Lineage Of(string cluster, ClusterState state) => state.Level < FeatureLevel.V090
-        ? new(cluster, NoId, [])
-        : new(cluster, state.Header.FoundingId,
-            [.. state.Entries.All(EntryTag.FormerFounding).Select(entry => IdOf(entry.Name)).OfType<long>()]);
+    public static Lineage Of(string cluster, ClusterState state) => new(
+        cluster, state.Header.FoundingId,
+        [.. state.Entries.All(EntryTag.FormerFounding).Select(entry => IdOf(entry.Name)).OfType<long>()]);
 
-    /// <summary>Adds foundings to the cluster's set. Has no effect below feature level 0.9.0.</summary>
+    /// <summary>Adds foundings to the cluster's set.</summary>
     public static ClusterState Adopt(ClusterState state, params IEnumerable<long> foundings) =>
-        state.Level < FeatureLevel.V090 ? state : state.With(foundings.Aggregate(TaggedEntries.Empty, (entries, id) =>
+        state.With(foundings.Aggregate(TaggedEntries.Empty, (entries, id) =>
             entries.With(EntryTag.FormerFounding, id.ToString(CultureInfo.InvariantCulture), new(1))));
 
-    /// <summary>Keeps the backups of the former state the cluster's own, across an upgrade or a new founding id.</summary>
+    /// <summary>Keeps the backups of the former state the cluster's own, across a new founding id.</summary>
     public static ClusterState Track(ClusterState former, ClusterState state)
     {
-        // No backup is made without a ring. A blank header is no sign of an upgrade: a lone founder drops its header
-        // when it meets its cluster.
-        if (former.Ring.To.IsNone || former is { Level: FeatureLevel.V050, Header.FoundingId: NoId }) return state;
-        if (former.Level < FeatureLevel.V090) return Adopt(state, NoId);
+        // No backup is made without a ring. A lone founder drops its header when it meets its cluster.
+        if (former.Ring.To.IsNone || former.Header.FoundingId == NoId) return state;
         return former.Header.FoundingId == state.Header.FoundingId ? state : Adopt(state, former.Header.FoundingId);
     }
 

@@ -19,7 +19,7 @@ internal sealed record ReplicaCoverage(PartitionSet Owned, PartitionSet Incomple
         var placement = new Placement(view, defaults);
         var received = view.State.Ring.Reports.GetValueOrDefault(view.Self);
         var owned = Enumerable.Range(0, view.Ring.PartitionCount).Where(p => placement.IsOwner(view.Self, p)
-            // Below feature level 0.10.0, a ring that grows to N nodes has primaries that have received nothing.
+            // A stored plan that grows a ring to N nodes may have primaries that have received nothing.
             && (!placement.IsIncoming(p) || view.Ring.Owners[p].Contains(view.Self)));
         // Until a change of N is complete, writes have only the copies of the former W.
         var minCopies = view.State.OpenMoves.Select(move => BucketMove.FormerW(view.State, move.Key))

@@ -13,12 +13,11 @@ public record QuorumOverrides(int? N = null, int? R = null, int? W = null, int? 
 {
     public static readonly QuorumOverrides None = new();
 
-    /// <summary>R, W, PR and PW are a majority of the coordinator's N for the bucket. Needs nodes of 0.9.0.</summary>
+    /// <summary>R, W, PR and PW are a majority of the coordinator's N for the bucket.</summary>
     internal bool IsMajority { get; init; }
 
     /// <summary>
     /// With <see cref="IsMajority"/>: a get or query stores its result on a majority before it responds, and says so.
-    /// Nodes of 0.9.0 do neither.
     /// </summary>
     internal bool Settles { get; init; }
 

@@ -50,17 +50,9 @@ internal sealed record History(
     public static AgreedSetting ToSetting(History? history) =>
         new(SettingKey, history is null ? "" : Convert.ToBase64String(history.ToBytes()));
 
-    /// <param name="history">Null: the sender's store has none, or its entry is malformed.</param>
-    /// <returns>False: the sender is of release 0.12.0 or older.</returns>
-    public static bool TryFind(ImmutableArray<AgreedSetting> settings, out History? history)
-    {
-        var text = settings.FirstOrDefault(setting => setting.Key == SettingKey).Value;
-        history = string.IsNullOrEmpty(text) ? null : Parse(text);
-        return text is not null;
-    }
-
-    /// <summary>An older release cannot say that its store has no history, so it counts as showing one.</summary>
-    public static bool IsShownIn(ImmutableArray<AgreedSetting> settings) => !settings.Contains(ToSetting(null));
+    /// <returns>Null: the sender's store has none, or its entry is malformed.</returns>
+    public static History? Find(ImmutableArray<AgreedSetting> settings) =>
+        settings.FirstOrDefault(setting => setting.Key == SettingKey).Value is { Length: > 0 } text ? Parse(text) : null;
 
     private static History? Parse(string text)
     {

@@ -19,36 +19,25 @@ internal sealed record HistoryGuard
 
     public HistoryCount Count { get; private init; } = HistoryCount.None;
 
-    // The peers whose syns lack the setting. They are counted by their differences.
-    private ImmutableSortedSet<NodeId> OlderReleases { get; init; } = [];
-
-    public HistoryGuard HearSyn(OwnHistory own, NodeId peer, NodeAddress? address, ImmutableArray<AgreedSetting> settings)
-    {
-        if (!History.TryFind(settings, out var theirs))
-            return OlderReleases.Count < HistoryCount.MaxOutsiders ? this with { OlderReleases = OlderReleases.Add(peer) } : this;
-        var next = this with { OlderReleases = OlderReleases.Remove(peer) };
-        return theirs is null ? next : next.Note(own, peer, address, theirs);
-    }
+    public HistoryGuard HearSyn(OwnHistory own, NodeId peer, NodeAddress? address, ImmutableArray<AgreedSetting> settings) =>
+        History.Find(settings) is { } theirs ? Note(own, peer, address, theirs) : this;
 
     /// <summary>The peer has the same state as this node.</summary>
     public HistoryGuard HearEqualState(OwnHistory own, NodeId peer, NodeAddress? address) =>
         Note(own, peer, address, History.Of(own.State, peer) with { Plan = null });
 
-    /// <param name="endsExchange">The difference has all of the peer's entries, or none if they are equal.</param>
-    public HistoryGuard HearDifference(
-        OwnHistory own, NodeId peer, NodeAddress? address, ClusterState difference, bool endsExchange)
+    public HistoryGuard HearDifference(OwnHistory own, NodeId peer, NodeAddress? address, ClusterState difference)
     {
         if (own.History is null || HistoryIn(difference, own.State, peer) is not { } theirs) return this;
         if (SideOf(theirs, own) is not { } side) return this with { Count = Count.WithoutPeers() };
-        if (endsExchange && !difference.Entries.IsEmpty && OlderReleases.Contains(peer)) return Note(own, peer, address, theirs);
         // A joiner that has followed a stray disk shows no history. It has no vote, but the operator must hear of it.
         if (side != HistorySide.Later || Count.Foreign.Contains(peer)) return this;
         return this with { Count = Count.With(peer, new(address, side, Abstains: true), own.State) };
     }
 
     /// <summary>Whether the sender of a syn has a foreign history.</summary>
-    public bool IsForeign(OwnHistory own, NodeId peer, ImmutableArray<AgreedSetting> settings) =>
-        History.TryFind(settings, out var theirs) ? AreForeign(own, theirs) : Count.Foreign.Contains(peer);
+    public static bool IsForeign(OwnHistory own, ImmutableArray<AgreedSetting> settings) =>
+        AreForeign(own, History.Find(settings));
 
     public static bool Refuses(OwnHistory own, NodeId peer, ClusterState difference) =>
         AreForeign(own, HistoryIn(difference, own.State, peer));

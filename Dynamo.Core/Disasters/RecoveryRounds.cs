@@ -69,7 +69,6 @@ internal sealed record RecoveryRounds(NodeId Self)
         ClusterState state, StoreLifecycle store, StoreGaps gaps, long wallMs)
     {
         var next = this with { ServedRounds = Math.Min(ServedRounds + 1, SettleRounds) };
-        if (state.Level < FeatureLevel.V0100) return (next, state);
         if (MustEnrol(state, store, gaps))
         {
             next = next with { HasEnrolled = true };
@@ -90,7 +89,7 @@ internal sealed record RecoveryRounds(NodeId Self)
         var next = this with
         {
             Exchanging = Exchanging.Remove(peer),
-            Guard = Guard.HearDifference(own, peer, address, difference, endsExchange),
+            Guard = Guard.HearDifference(own, peer, address, difference),
         };
         if (HistoryGuard.Refuses(own, peer, difference)) return (next with { Met = Met.Remove(peer) }, null);
         if (endsExchange) next = next with { Met = Met.Add(peer) };

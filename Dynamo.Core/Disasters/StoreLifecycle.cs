@@ -122,7 +122,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
 
     /// <summary>Whether the store is a copy that no running cluster has told its roll calls.</summary>
     public bool LacksRollCalls(ClusterState state) =>
-        IsFreshCopy && state.Level >= FeatureLevel.V090 && new RollCalls(state).Stamp.Call == 0;
+        IsFreshCopy && state.IsFounded && new RollCalls(state).Stamp.Call == 0;
 
     /// <summary>The first roll call of a recovery, for a store that <see cref="LacksRollCalls"/>.</summary>
     /// <returns>Null: the node has yet to meet a peer, whose cluster may still be running.</returns>
@@ -172,7 +172,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     private static StoreStep AnnounceCopy(StoreStep step, long wallMs)
     {
         var (store, state, effect) = step;
-        if (!store.OwesCopyMark || state.Level < FeatureLevel.V070) return step;
+        if (!store.OwesCopyMark) return step;
         return new(store with { OwesCopyMark = false }, Copies.Mark(state, store.Self, wallMs), effect);
     }
 
@@ -237,7 +237,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         if (Answers.IsTrusted) return null;
         var stamp = new RollCalls(own).Stamp;
         if (WasUndecided && IsBlank && stamp.Call == 0) return null;
-        // A new store has no founding id yet, like a cluster that was founded before 0.6.0.
+        // A new store has no founding id yet, like a cluster whose id is 0.
         return stamp == default && !Saved.Members.ContainsKey(Self) ? null : stamp;
     }
 
@@ -248,7 +248,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     private static StoreStep CorrectFlags(StoreStep step, StoreFacts facts)
     {
         var (store, state, gaps) = (step.Store, step.State, facts.Gaps);
-        if (!store.IsDurable || !store.HasMerged || state.Level < FeatureLevel.V090) return step;
+        if (!store.IsDurable || !store.HasMerged || !state.IsFounded) return step;
         var isReplaced = gaps.IsUndecided ? store.HasPredecessor : gaps.IsReplaced || store.IsFlaggedReplaced;
         var isRefilling = store.IsWritingRollback || (isReplaced && !gaps.IsEmpty);
         var entries = state.Entries;
@@ -261,16 +261,13 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     private StoreStep Report(ClusterState state, StoreFacts facts)
     {
         var gaps = facts.Gaps;
-        if (!IsDurable || state.Level < FeatureLevel.V090 || state.Ring.To.IsNone || gaps.IsUndecided)
-            return new(this, state);
+        if (!IsDurable || state.Ring.To.IsNone || gaps.IsUndecided) return new(this, state);
         var entries = Claim(state, gaps);
         // The flag's version rises even if the refill has ended since the last report.
         var isNewGap = gaps.IsReplaced && gaps.Generation != FlaggedGeneration;
         if (isNewGap) entries = entries.WithFlag(EntryTag.StoreReplaced, Self.Name, isOn: true);
         var isRefilling = (isNewGap || IsFlaggedReplaced) && !gaps.IsEmpty;
         entries = entries.WithFlag(EntryTag.StoreReplaced, Self.Name, isRefilling);
-        if (facts.HasSetAside && Saved.Level < FeatureLevel.V090)
-            entries = entries.WithFlag(EntryTag.SetAsideAtUpgrade, Self.Name, isOn: true);
         if (entries != state.Entries) state = state with { Entries = entries };
         var next = this with
         {
@@ -285,7 +282,7 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     {
         var isNew = Saved.Members.IsEmpty || Saved.Ring.To.IsNone;
         if (!OwesClaim || (isNew && !gaps.IsNewStore)) return state.Entries;
-        // A store from before feature level 0.9.0 claims the founding that it was opened with.
+        // A store that was opened with a ring and no claim claims the founding that it was opened with.
         var founding = (isNew ? state : Saved).Header.FoundingId;
         return state.Entries.WithFlag(EntryTag.FirstStore, ClaimOf(founding), isOn: true);
     }

@@ -12,22 +12,21 @@ internal static class UndecidedStores
 {
     /// <summary>With a ring, an undecided store acknowledges writes, so a successor must learn of it.</summary>
     public static ClusterState Announce(ClusterState state, NodeId node, StoreId store) =>
-        state.Ring.To.IsNone || state.Level < FeatureLevel.V0100 ? state
+        state.Ring.To.IsNone ? state
             : state.With(TaggedEntries.Empty.WithFlag(EntryTag.UndecidedStore, NameOf(node, store), isOn: true));
 
     /// <param name="saved">The state with which the store was opened. Its announcements are the store's own.</param>
     public static bool MayHavePredecessor(ClusterState saved, ClusterState state, NodeId node, StoreId store)
     {
-        // Older nodes announce nothing.
-        var wasRestarted = saved.Members.ContainsKey(node);
-        if (wasRestarted && !state.Ring.To.IsNone && state.Level < FeatureLevel.V0100) return true;
-        var wasDecided = state.Entries[EntryTag.StoreReplaced, node.Name].Version > 0 || NamesIn(state, EntryTag.FirstStore).Any();
-        return wasDecided || NamesIn(state, EntryTag.UndecidedStore)
-            .Except(NamesIn(saved, EntryTag.UndecidedStore).Append(NameOf(node, store))).Any();
-
-        IEnumerable<string> NamesIn(ClusterState of, EntryTag tag) => of.Entries.All(tag).Select(entry => entry.Name)
-            .Where(name => name.StartsWith($"{node} ", StringComparison.Ordinal));
+        var wasDecided = state.Entries[EntryTag.StoreReplaced, node.Name].Version > 0
+            || NamesIn(state, EntryTag.FirstStore, node).Any();
+        return wasDecided || NamesIn(state, EntryTag.UndecidedStore, node)
+            .Except(NamesIn(saved, EntryTag.UndecidedStore, node).Append(NameOf(node, store))).Any();
     }
+
+    /// <summary>The names of the entries with this tag that are about a store of the node.</summary>
+    public static IEnumerable<string> NamesIn(ClusterState state, EntryTag tag, NodeId node) => state.Entries.All(tag)
+        .Select(entry => entry.Name).Where(name => name.StartsWith($"{node} ", StringComparison.Ordinal));
 
     private static string NameOf(NodeId node, StoreId store) => $"{node} {store}";
 }

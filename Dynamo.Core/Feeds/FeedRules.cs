@@ -27,18 +27,13 @@ internal static class FeedRules
     public static IEnumerable<(string Bucket, FeedSetting Feed)> Feeds(this ClusterState state) =>
         state.BucketTable.Feeds.Where(entry => entry.Feed.IsOn);
 
-    /// <returns>Null: the cluster's nodes know feeds.</returns>
-    public static string? WhyTooOld(FeatureLevel level) => level >= FeatureLevel.V070 ? null
-        : $"the cluster is at feature level {level.Release()}, and feeds need 0.7.0: upgrade all its nodes, and turn "
-            + "dynamo.cluster.hold-feature-level off";
-
     /// <param name="retentionMs">0 turns the feed off.</param>
     /// <param name="nowMs">Milliseconds since 1970, so that a rebuilt cluster does not repeat an id.</param>
     /// <returns>The state after the change, and the reason why it is refused; null: it is accepted.</returns>
     public static (ClusterState State, string? Refused) Set(
         ClusterState state, string bucket, long retentionMs, TimeSpan maxSkew, long nowMs)
     {
-        if ((StorageKey.WhyNotBucket(bucket) ?? WhyTooOld(state.Level)) is { } reason) return (state, reason);
+        if (StorageKey.WhyNotBucket(bucket) is { } reason) return (state, reason);
         var feed = state.FeedOf(bucket);
         if (retentionMs == feed.RetentionMs) return (state, null);
         if (retentionMs != 0 && WhyNot(state, feed, retentionMs, maxSkew) is { } bad)
@@ -55,7 +50,7 @@ internal static class FeedRules
         : feed.Generation == (feed with { Id = cursorId }).Generation ? "a majority of some partition's primaries lost data"
         : "the feed was turned on again, or its retention was shortened";
 
-    /// <summary>As the other overload, but tells those two changes apart if they were made at feature level 0.8.0.</summary>
+    /// <summary>As the other overload, but tells those two changes apart if the state has noted them.</summary>
     public static string? WhyEnded(ClusterState state, string bucket, long cursorId)
     {
         var (feed, since) = (state.FeedOf(bucket), new FeedSetting(cursorId, 0).Generation);
@@ -82,7 +77,7 @@ internal static class FeedRules
     [
         .. from entry in theirs.Take(MaxEntries)
            let own = state.FeedOf(entry.Bucket)
-           where state.Level >= FeatureLevel.V070 && IsValid(entry.Bucket, entry.Feed)
+           where IsValid(entry.Bucket, entry.Feed)
                && state.Links.Shares(self, peer, entry.Bucket) && IsNews(state, entry.Bucket, entry.Feed)
            select (entry.Bucket, entry.Feed with { Id = Math.Max(entry.Feed.Shared().Id, own.Id) }),
     ];
@@ -94,7 +89,7 @@ internal static class FeedRules
         {
             if (!IsNews(state, bucket, theirs)) continue;
             var own = state.FeedOf(bucket);
-            state = state.Level >= FeatureLevel.V080 && KeepsCursors(own, theirs.RetentionMs)
+            state = KeepsCursors(own, theirs.RetentionMs)
                 ? Note(state.With(bucket, own with { RetentionMs = theirs.RetentionMs }), EntryTag.FeedAdopted, bucket, theirs)
                 : Replace(state, bucket, theirs);
         }
@@ -146,7 +141,7 @@ internal static class FeedRules
         return FeedSetting.Of(isLocal ? noted : Math.Max(noted, own.Generation), own.RetentionMs);
     }
 
-    private static long BootstrapOf(ClusterState state) => state.Level < FeatureLevel.V090 ? 0 : new RollCalls(state).Bootstrap;
+    private static long BootstrapOf(ClusterState state) => new RollCalls(state).Bootstrap;
 
     private static bool IsNews(ClusterState state, string bucket, FeedSetting theirs) =>
         SharedOf(state, bucket) is var own && own.Merge(theirs.Shared()) != own;
@@ -164,7 +159,7 @@ internal static class FeedRules
         }
         if (own.Merge(next) != next) next = FeedSetting.Of(own.Generation + 1, next.RetentionMs);
         state = state.With(bucket, next);
-        if (!next.IsOn || state.Level < FeatureLevel.V080) return state;
+        if (!next.IsOn) return state;
         return Note(state, own.IsOn ? EntryTag.FeedShortened : EntryTag.FeedTurnedOn, bucket, next);
     }
 

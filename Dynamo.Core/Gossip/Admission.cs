@@ -40,7 +40,6 @@ internal sealed class Admission(string cluster, ClusterSeal seal, ImmutableArray
     public Refusal? WhyNot(Origin from, bool isAnswer, ClusterState state)
     {
         if (from.Cluster != cluster) return Refusal.OtherCluster;
-        if (from.Protocol < NodeProtocol.Oldest) return Refusal.OtherProtocol;
         if (!seal.Fits(from)) return Refusal.OtherSecret;
         if (_differing.TryGetValue(from.Node, out var incarnation) && incarnation == from.Incarnation) return Refusal.OtherSettings;
         return !isAnswer && state.IsGoneForGood(from.Node) ? Refusal.Gone : null;

@@ -22,7 +22,6 @@ internal sealed record StateMarks(ImmutableArray<ulong> Parts, ImmutableArray<Me
 /// </summary>
 internal static class GossipDigest
 {
-    // The level decides whether buckets have moves.
     // Bucket options precede the ring, since a node serves as soon as it has a ring. Members follow: who knows one knows the ring.
     private static readonly DigestGroup[] OrderToSend = [DigestGroup.Changes, DigestGroup.Buckets, DigestGroup.Ring];
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -20,7 +21,7 @@ internal sealed class LevelVotes(bool isHeld, bool isNew)
     public ImmutableArray<NodeId>? CoFounders { get; init; }
 
     public FeatureLevel Announced(ClusterState state) =>
-        !isHeld || state.Level >= Latest ? Latest : IsFounding(state) || IsAlone(state) ? Previous : state.Level;
+        !Holds(state) ? Latest : IsFounding(state) || IsAlone(state) ? Previous : state.Level;
 
     /// <summary>Keeps a held node from founding at the latest level. The oldest level raises no cluster in a merge.</summary>
     public ClusterState Start(ClusterState saved) => isHeld ? saved.With(new ClusterHeader(FeatureLevel.V050)) : saved;
@@ -44,7 +45,17 @@ internal sealed class LevelVotes(bool isHeld, bool isNew)
         where state.Members.ContainsKey(founder) && !_votes.ContainsKey(founder)
         select state.Members[founder];
 
-    public bool IsTooOld(Origin peer, ClusterState state) => peer.Protocol < (int)state.Level && !IsAlone(state);
+    public bool IsTooOld(Origin peer, ClusterState state) => peer.Protocol < (int)NeededOf(state);
+
+    /// <summary>Whether this node must give way to a peer that <see cref="IsTooOld"/>, and not the peer to this node.</summary>
+    /// <remarks>One old node that returns must not end a cluster that has been upgraded without it.</remarks>
+    public bool MustYield(Origin peer, ClusterState state)
+    {
+        if (!state.IsFounded || IsAlone(state)) return true;
+        if (state.Level >= NodeProtocol.OldestMixed || !state.RingMembers.Contains(peer.Node)) return false;
+        var upgraded = 1 + state.RingMembers.Count(_votes.ContainsKey);
+        return upgraded < QuorumRules.Majority(state.RingMembers.Count());
+    }
 
     /// <summary>Counts an admitted peer's vote. Before the founding, one old peer makes the level start at the oldest.</summary>
     /// <remarks>The peer's own cluster may be below the level that the peer accepts, and a merge only raises the level.</remarks>
@@ -54,7 +65,7 @@ internal sealed class LevelVotes(bool isHeld, bool isNew)
         if (state.Level < Latest && state.Members.ContainsKey(peer.Node)) _votes[peer.Node] = peer;
         var needed = state.Ring.To.IsNone ? Latest : state.Level;
         return peer.Protocol < (int)needed && (IsAlone(state) || (state.Ring.To.IsNone && state.Header.Level is null))
-            ? state.Header with { Level = (FeatureLevel)NodeProtocol.Oldest } : state.Header;
+            ? state.Header with { Level = FeatureLevel.V050 } : state.Header;
     }
 
     /// <summary>A lone founder that meets a running cluster drops its own header, and receives the cluster's.</summary>
@@ -68,7 +79,7 @@ internal sealed class LevelVotes(bool isHeld, bool isNew)
     public ClusterHeader Count(ClusterView view)
     {
         var state = view.State;
-        if (isHeld || state.Level >= Latest || view.Ring.IsNone || (_hasPeers && IsAlone(state))) return state.Header;
+        if (Holds(state) || state.Level >= Latest || view.Ring.IsNone || (_hasPeers && IsAlone(state))) return state.Header;
         var voters = state.Holders.Union(state.Present.Where(member => view.IsHealthy(member.Id)))
             .Where(member => member.Id != view.Self).ToArray();
         if (view.Ring.Nodes.Any(state.IsUnmetOwner) || !voters.All(member => VoteOf(member) is not null))
@@ -84,6 +95,15 @@ internal sealed class LevelVotes(bool isHeld, bool isNew)
 
         Origin? VoteOf(Member member) => _votes.TryGetValue(member.Id, out var vote) && vote.Protocol >= (int)Latest ? vote : null;
     }
+
+    // Below the oldest mixed level there is no rollback to hold the level for.
+    private bool Holds(ClusterState state) => isHeld && state.Level < Latest && !IsBelowMixed(state);
+
+    private bool IsBelowMixed(ClusterState state) =>
+        state.IsFounded && state.Level < NodeProtocol.OldestMixed && !IsFounding(state) && !IsAlone(state);
+
+    private FeatureLevel NeededOf(ClusterState state) => IsBelowMixed(state) ? Latest
+        : IsAlone(state) || state.Level < NodeProtocol.OldestMixed ? NodeProtocol.OldestMixed : state.Level;
 
     private bool IsFounding(ClusterState state) =>
         isNew && state.Level == FeatureLevel.V050 && (state.Ring.To.IsNone || state.Ring.IsProvisional);

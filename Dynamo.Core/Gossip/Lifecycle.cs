@@ -43,6 +43,9 @@ internal abstract record LifeEvent
 
     public sealed record NameIsTaken : LifeEvent;
 
+    /// <summary>The cluster runs a release beside which this node cannot.</summary>
+    public sealed record Yielded : LifeEvent;
+
     /// <param name="WereReachable">False: all members were down before the pause, and are worth no long wait.</param>
     public sealed record Paused(ImmutableArray<Member> ToAsk, bool WereReachable) : LifeEvent;
 
@@ -102,7 +105,8 @@ internal sealed record Lifecycle(Phase Phase, ImmutableArray<Member> Asked, long
     public Lifecycle Next(LifeEvent e, long nowMs) => (Phase, e) switch
     {
         (Phase.Ended, _) => this,
-        (_, LifeEvent.NameIsTaken or LifeEvent.Refused { HasLeft: true }) => this with { Phase = Phase.Ended },
+        (_, LifeEvent.NameIsTaken or LifeEvent.Yielded or LifeEvent.Refused { HasLeft: true }) =>
+            this with { Phase = Phase.Ended },
         (Phase.CheckingName, LifeEvent.NameIsFree) => Ask(Phase.Starting, Asked),
         (Phase.CheckingName, _) => this,
         (_, LifeEvent.RoundBegan) => this with { Rounds = Rounds + 1 },

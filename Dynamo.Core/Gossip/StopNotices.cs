@@ -9,9 +9,8 @@ namespace Dynamo.Core.Gossip;
 /// </summary>
 internal static class StopNotices
 {
-    /// <summary>Waits for the level, because a node that is rolled back to an older release would never withdraw it.</summary>
     public static ClusterState Give(ClusterState state, NodeId self) =>
-        state.Level < FeatureLevel.V0120 ? state : With(state, self, isOn: true);
+        state.IsFounded ? With(state, self, isOn: true) : state;
 
     public static ClusterState Withdraw(ClusterState state, NodeId self) =>
         IsGiven(state, self) ? With(state, self, isOn: false) : state;
@@ -23,7 +22,7 @@ internal static class StopNotices
         state.Site[MarkKind.CleanStop, node.Name] is { Stage: MarkStage.Open } mark
         && state.Members.GetValueOrDefault(node)?.Incarnation == mark.Version;
 
-    /// <summary>Whether a request may be sent to the node. Below feature level 0.12.0, only its handoff tells.</summary>
+    /// <summary>Whether a request may be sent to the node.</summary>
     public static bool MayRespond(ClusterView view, NodeId node) =>
         node == view.Self || !(IsGiven(view.State, node) || HasStopped(view.State, node));
 

@@ -26,7 +26,7 @@ internal static class FormerNames
     /// <param name="former">The setting; null: it is not set.</param>
     public static ClusterState Track(ClusterState state, string site, string? former)
     {
-        if (state.Level < FeatureLevel.V0100) return state;
+        if (!state.IsFounded) return state;
         if (former is not null)
         {
             var entry = new TaggedEntry(DropRegisterOf(state, former).Version + 1);

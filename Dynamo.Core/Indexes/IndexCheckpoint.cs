@@ -16,8 +16,8 @@ public enum IndexState
 }
 
 /// <summary>
-/// A follower's saved position. The cursor is the stored value, as in 0.8.0, and the rest is its content type, which
-/// 0.8.0 neither reads nor writes. So a checkpoint is complete unless it is marked as building.
+/// A follower's saved position. The cursor is the stored value, and the rest is its content type. A checkpoint
+/// without a content type is complete.
 /// </summary>
 /// <param name="Origin">See <see cref="IndexBucket.OriginOf"/>; null: saved by 0.8.0.</param>
 /// <param name="KeysRead">The progress of the first build; null: the index is complete.</param>
@@ -27,7 +27,7 @@ internal sealed record IndexCheckpoint(string Cursor, string? Origin, long? Keys
     // An idle follower saves its checkpoint within 20 seconds.
     private const long BehindAfterMs = 30_000;
 
-    /// <summary>The time between two saves. Clients of 0.9.0 judge an idle index by its checkpoint too.</summary>
+    /// <summary>The time between two saves.</summary>
     public static TimeSpan SaveInterval(bool hasChanges) => TimeSpan.FromSeconds(hasChanges ? 1 : 15);
 
     /// <summary>The <see cref="BucketFill.Version"/> that the follower knew; null: saved by 0.9.0, and valid for any.</summary>

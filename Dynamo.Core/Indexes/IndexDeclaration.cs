@@ -22,7 +22,7 @@ public sealed record IndexDeclaration(string Path)
 {
     private const int MaxPathBytes = 256;
 
-    // 0.9.0 cannot decode this type, so it never judges entries that its parser would not have written.
+    // The type "time" of stored declarations keeps the parser with which their entries were written.
     private const string HourOffsetsWord = "time2";
 
     /// <summary>Terms that differ only in case are equal.</summary>

@@ -66,15 +66,14 @@ internal sealed record IndexGeneration(string Bucket, string Name, Register Regi
         && long.TryParse(digits, CultureInfo.InvariantCulture, out var version) && version < Register.Version;
 
     /// <summary>
-    /// The nodes that keep the index's cursor, and below feature level 0.10.0 follow all of it, by
-    /// rendezvous hashing over those that seem up. Views need not agree: the first
-    /// running node is first in its own view once it has noticed the failures, and further followers only repeat writes.
-    /// At that level a bucket's indexes have the same two, so one request gathers their progress.
+    /// The nodes that keep the index's cursor, by rendezvous hashing over those that seem up. Views need not agree: the
+    /// first running node is first in its own view once it has noticed the failures, and further followers only repeat
+    /// writes. A bucket's indexes have the same two, so one request gathers their progress.
     /// </summary>
     public NodeId[] Followers(ClusterView view) =>
     [
         .. view.State.RingMembers.Where(view.IsHealthy)
-            .OrderBy(node => HashOf(view.Level < FeatureLevel.V0100 ? $"{node} {Name} {Bucket}" : $"{node} {Bucket}"))
+            .OrderBy(node => HashOf($"{node} {Bucket}"))
             .Take(FollowerCount),
     ];
 

@@ -64,7 +64,6 @@ internal static class CleanStops
         var view = owners.View;
         if (view.Ring.IsNone || view.IsInDoubt) return DoesNotServe;
         if (view.Ring.Nodes.Count <= 1) return "the ring has only one node";
-        if (view.Level < FeatureLevel.V070) return "the feature level is below 0.7.0";
         if (!view.State.Ring.IsSettled) return "the ring is changing";
         if (view.State.OpenMoves.Any()) return "the N of a bucket is changing";
         return owners.Sizes[0] > 1 ? null : "some keys have only one replica (N = 1)";

@@ -4,21 +4,20 @@ using Dynamo.Core.Membership;
 namespace Dynamo.Core.Links;
 
 /// <summary>
-/// Keeps each site's index entries in that site, by an ordinary scope that the site sets itself, so that hash trees, journals
-/// and older releases all go by one list. A site of 0.9.0 cannot purge its copies, so the scope waits for its upgrade.
+/// Keeps each site's index entries in that site, by an ordinary scope that the site sets itself, so that hash trees and
+/// journals go by one list. Stored links may lack that scope, which then waits until each peer has announced its purge.
 /// </summary>
 internal static class EntryScopes
 {
-    /// <summary>Announces this site's feature level, and confines its entries once every peer has announced.</summary>
+    /// <summary>Announces that this site purges foreign entries, and confines its entries once every peer has announced.</summary>
     public static ClusterState Reconcile(ClusterState state, string self)
     {
-        if (state.Level < FeatureLevel.V0100 || !state.Links.IsLinked(self)) return state;
-        var links = ArePeersUpgraded(state.Links, self) ? Confine(state.Links, self) : Announce(state.Links, self);
+        if (!state.Links.IsLinked(self)) return state;
+        var links = HavePeersAnnounced(state.Links, self) ? Confine(state.Links, self) : Announce(state.Links, self);
         return links == state.Links ? state : state.With(links);
     }
 
-    /// <summary>Every linked site has reached feature level 0.10.0.</summary>
-    public static bool ArePeersUpgraded(LinkState links, string self) =>
+    private static bool HavePeersAnnounced(LinkState links, string self) =>
         links.PeersOf(self).All(peer => links.IsAutomatic(IndexBucket.Of(peer)));
 
     public static LinkState Confine(LinkState links, string site)
@@ -34,7 +33,7 @@ internal static class EntryScopes
         links.IsAutomatic(bucket) && links.Scopes[bucket].Items is [var site] && IndexBucket.Of(site) == bucket;
 
     /// <summary>The other sites' buckets whose entries this site may purge, because no link would bring them back.</summary>
-    public static HashSet<string> Foreign(ClusterState state, string self) => state.Level < FeatureLevel.V0100 ? [] :
+    public static HashSet<string> Foreign(ClusterState state, string self) =>
     [
         .. from site in state.Links.Datacenters.Keys
            let bucket = IndexBucket.Of(site)

@@ -62,7 +62,7 @@ internal sealed record LinkProgress(string Peer, ulong Generation)
     /// </summary>
     public long SavedReceivedMs { get; init; }
 
-    /// <summary>The same of <see cref="Sent"/>. Reports to 0.6.0 lack this and the next three members.</summary>
+    /// <summary>The same of <see cref="Sent"/>. Only a site report has this and the next three members.</summary>
     public long SavedSentMs { get; init; }
 
     public LinkPhase? Phase { get; init; }

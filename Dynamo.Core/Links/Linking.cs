@@ -9,8 +9,8 @@ namespace Dynamo.Core.Links;
 internal sealed class LinkException(string message) : Exception(message)
 {
     /// <summary>
-    /// Ends the message of an order whose outcome is unknown. Older clients read no failure but a refusal, and newer ones tell
-    /// the two apart by these words. Never changed.
+    /// Ends the message of an order whose outcome is unknown. Clients tell it from a refusal by these words.
+    /// Never changed.
     /// </summary>
     public const string InDoubt = ", but the command may still take effect: see 'dynamo admin status'";
 }
@@ -39,8 +39,7 @@ internal static class Linking
     public static (LinkState Offered, LinkState Linked) Link(
         ClusterProfile host, ClusterProfile newcomer, BucketOptions defaults, long nowMs)
     {
-        var reason = WhyTooOld(host.Name, host.State) ?? WhyTooOld(newcomer.Name, newcomer.State) ?? WhyNot(host, newcomer);
-        if (reason is not null) throw new LinkException(reason);
+        if (WhyNot(host, newcomer) is { } reason) throw new LinkException(reason);
         var offered = host.State.Links;
         if (!offered.IsLinked(host.Name))
         {
@@ -51,7 +50,7 @@ internal static class Linking
         var isSeeded = newcomer.InUse.IsEmpty && !host.InUse.IsEmpty;
         var linked = offered.Merge(newcomer.State.Links)
             .With(newcomer.Name, Entry(newcomer, isSeeded ? LinkStatus.Seeding : LinkStatus.Active));
-        if (newcomer.State.Level >= FeatureLevel.V0100) linked = EntryScopes.Confine(linked, newcomer.Name);
+        linked = EntryScopes.Confine(linked, newcomer.Name);
         DemandHeld(host, linked);
         DemandHeld(newcomer, linked);
         foreach (var bucket in host.State.Buckets.Keys.Union(newcomer.State.Buckets.Keys))
@@ -121,7 +120,7 @@ internal static class Linking
             return names.Distinct().SequenceEqual(known.Items) ? state.Links
                 : throw new LinkException($"bucket {bucket} holds the index entries of {known.Items[0]}, which stay there");
         }
-        var reason = WhyTooOld(self, state) ?? StorageKey.WhyNotBucket(bucket)
+        var reason = StorageKey.WhyNotBucket(bucket)
             ?? (names.Length > MaxContacts || names.Any(name => name.Length is 0 or > NodeId.MaxLength)
                 ? $"name at most {MaxContacts} data centres, each by 1 to {NodeId.MaxLength} characters"
             : !names.IsEmpty && !names.Contains(self) ? $"the list lacks {self}: run the command in a data centre of the list"
@@ -154,10 +153,6 @@ internal static class Linking
         }
         return state;
     }
-
-    public static string? WhyTooOld(string name, ClusterState state) => state.Level >= FeatureLevel.V060 ? null
-        : $"{name} is at feature level {state.Level.Release()}, and links need 0.6.0: "
-            + "upgrade all its nodes, and turn dynamo.cluster.hold-feature-level off";
 
     private static string? WhyNot(ClusterProfile host, ClusterProfile newcomer)
     {

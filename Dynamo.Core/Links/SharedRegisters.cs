@@ -11,9 +11,8 @@ internal static class SharedRegisters
     public static ImmutableArray<NamedRegister> Of(ClusterState state, string self, string peer) =>
         [.. state.BucketTable.Registers.Where(named => Crosses(named) && state.Links.Shares(self, peer, named.Bucket))];
 
-    /// <summary>A site below feature level 0.9.0 takes none, and is offered them again later.</summary>
     public static ClusterState Adopt(ClusterState state, string self, string peer, IEnumerable<NamedRegister> theirs) =>
-        state.Level < FeatureLevel.V090 ? state : theirs
+        theirs
             .Where(named => IsValid(named) && Crosses(named) && state.Links.Shares(self, peer, named.Bucket))
             .Aggregate(state, (merged, named) => merged.With(named));
 

@@ -4,9 +4,7 @@ using Dynamo.Core.Membership;
 
 namespace Dynamo.Core.Links;
 
-/// <summary>
-/// One node's account of its data centre, for a linked one. Of a site of 0.6.0, at most the settings are known.
-/// </summary>
+/// <summary>One node's account of its data centre, for a linked one.</summary>
 /// <param name="Settings">Those that linked sites compare.</param>
 internal sealed record SiteFacts(ImmutableArray<AgreedSetting> Settings)
 {
@@ -28,9 +26,6 @@ internal sealed record SiteFacts(ImmutableArray<AgreedSetting> Settings)
     /// <summary>What the site's recovery point in the other site waits for; empty: nothing in particular.</summary>
     public string Obstacle { get; init; } = "";
 
-    /// <summary>The site is at feature level 0.7.0 or later.</summary>
-    public bool TakesItems { get; init; }
-
     /// <inheritdoc cref="Core.Feeds.FeedRules.SharedWith"/>
     public ImmutableArray<(string Bucket, FeedSetting Feed)> Feeds { get; init; } = [];
 
@@ -40,6 +35,6 @@ internal sealed record SiteFacts(ImmutableArray<AgreedSetting> Settings)
 
     /// <summary>A site's settings change only at a restart.</summary>
     public bool IsLike(SiteFacts? other) => other is not null && Seeding.SequenceEqual(other.Seeding)
-        && Lost.SequenceEqual(other.Lost) && TakesItems == other.TakesItems && Feeds.SequenceEqual(other.Feeds)
+        && Lost.SequenceEqual(other.Lost) && Feeds.SequenceEqual(other.Feeds)
         && (IsHeld, MayBeCopy, Refusal, Obstacle) == (other.IsHeld, other.MayBeCopy, other.Refusal, other.Obstacle);
 }

@@ -8,7 +8,7 @@ namespace Dynamo.Core.Links;
 /// The number by which a linked site recognises this site's old stores (docs/decisions/roll-calls.md). A site that was
 /// rolled back whole can make roll calls alone, but raises this number only with the peer's confirmation.
 /// </summary>
-/// <param name="Number">0: the peer has never confirmed one, and may be of an older release.</param>
+/// <param name="Number">0: the peer has never confirmed one.</param>
 /// <param name="RaisedAt">The latest roll call when the number was raised.</param>
 /// <param name="Confirmed">The peer refuses lower numbers.</param>
 /// <param name="ConfirmedCall">The latest roll call when that number was raised.</param>
@@ -35,7 +35,7 @@ internal readonly record struct SiteSerial(long Number, RollStamp RaisedAt, long
     public static ClusterState Merge(ClusterState state, string self, long nowMs) =>
         state.Links.PeersOf(self).Aggregate(state, (merged, peer) =>
         {
-            // A copy may predate the first number. Its peer may also be of an older release, so reaping must not wait for it.
+            // A copy may predate the first number, so reaping must not wait for it.
             var serial = Of(state, self, peer) is { Number: > 0 } known ? known : new() { ConfirmedCall = long.MaxValue };
             var latest = new RollCalls(state).Stamp;
             return new SiteSerial(serial.Number + nowMs, latest, serial.Confirmed, serial.ConfirmedCallIn(latest.Founding))

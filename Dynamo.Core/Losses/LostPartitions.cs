@@ -12,7 +12,7 @@ internal sealed record LostPartitions(int Count, ImmutableSortedDictionary<int, 
 {
     public static readonly LostPartitions None = new(0, ImmutableSortedDictionary<int, int>.Empty);
 
-    // No partition has this number. From feature level 0.8.0 on, its entry is the partition count of the others.
+    // No partition has this number. Its entry is the partition count of the others.
     private const int CountEntry = HashRing.MaxPartitions;
 
     /// <summary>The gossiped losses of the chosen nodes, in the current ring.</summary>
@@ -54,7 +54,7 @@ internal sealed record LostPartitions(int Count, ImmutableSortedDictionary<int, 
     /// <returns>The same state if it has them already.</returns>
     public ClusterState Into(ClusterState state, NodeId self)
     {
-        if (UpToN.IsEmpty || state.Level < FeatureLevel.V090) return state;
+        if (UpToN.IsEmpty || !state.IsFounded) return state;
         var known = In(state, node => node == self);
         var (all, version) = (known.With(this), state.Entries[EntryTag.LostPartitions, self.Name].Version);
         return all.UpToN.SequenceEqual(known.UpToN) ? state

@@ -13,7 +13,6 @@ internal static class OnlyCopies
     /// <summary>The largest N whose buckets may have such records on this node; 0: none may.</summary>
     public static int UpToN(ClusterState state, NodeId self, BucketOptions defaults, Completeness own)
     {
-        if (state.Level < FeatureLevel.V090) return 0;
         // Releases up to 0.12.0 set aside a disk from before a restore, which has the writes since the backup.
         if (state.Entries[EntryTag.PredatesRestore, self.Name].IsOn) return QuorumRules.MaxN;
         // Until a refill has ended, it is open whether the other replicas are complete.

@@ -27,7 +27,7 @@ internal sealed record BucketMove(
 
     /// <summary>
     /// Opens, acknowledges and completes moves as a node adopts a state. Every node checks that a move covers the N that
-    /// it has used: concurrent changes, and changes through a 0.5.0 node, come without such a move.
+    /// it has used: concurrent changes come without such a move.
     /// </summary>
     public static ClusterState Track(ClusterState before, ClusterState state, NodeId self, BucketOptions defaults)
     {

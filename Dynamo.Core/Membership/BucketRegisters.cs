@@ -19,7 +19,7 @@ internal sealed record Register(long Version, string Value)
 }
 
 /// <summary>
-/// The extensible part of a bucket's state, from feature level 0.9.0 on. It reaches applications and linked sites, and a node
+/// The extensible part of a bucket's state. It reaches applications and linked sites, and a node
 /// also relays the registers that only a later release knows.
 /// </summary>
 /// <param name="ByName">A name has no spaces.</param>

@@ -25,26 +25,24 @@ internal sealed record ClusterState(
 
     public ClusterHeader Header { get; init; }
 
+    /// <summary>False for a node that has neither founded a cluster nor heard of one.</summary>
+    public bool IsFounded => Header.FoundingId != 0 || !Ring.To.IsNone;
+
     /// <summary>Every member reads the formats of this level (docs/decisions/compatibility.md).</summary>
     public FeatureLevel Level => Header.Level ?? FeatureLevel.V050;
 
     internal BucketTable BucketTable { get; init; } = TableOf(Buckets);
 
     /// <summary>
-    /// The state is from an application's directory, or from that of a node before 0.9.0. Besides the changes of N, it lacks
+    /// The state is from an application's directory, or from one that was too large to send whole. Besides the changes of N, it lacks
     /// <see cref="Links"/>, <see cref="Site"/> and <see cref="Entries"/>.
     /// </summary>
     internal bool LacksMoves { get; init; }
 
-    /// <summary>The cluster may have links that this state does not show.</summary>
-    internal bool LacksLinks => LacksMoves && Level >= FeatureLevel.V060;
-
     internal LinkState Links { get; init; } = LinkState.Empty;
 
-    /// <summary>Empty below feature level 0.7.0.</summary>
     internal SiteState Site { get; init; } = SiteState.Empty;
 
-    /// <summary>Empty below feature level 0.8.0.</summary>
     internal TaggedEntries Entries { get; init; } = TaggedEntries.Empty;
 
     internal IEnumerable<KeyValuePair<string, BucketMove>> OpenMoves => BucketTable.LastMoves.Where(move => move.Value.IsOpen);
@@ -94,11 +92,10 @@ internal sealed record ClusterState(
 
     internal ClusterState With(LinkState links) => links.IsEmpty ? this : this with { Links = Links.Merge(links) };
 
-    internal ClusterState With(SiteState site) =>
-        site.IsEmpty || Level < FeatureLevel.V070 ? this : this with { Site = Site.Merge(site) };
+    internal ClusterState With(SiteState site) => site.IsEmpty ? this : this with { Site = Site.Merge(site) };
 
     internal ClusterState With(TaggedEntries entries) =>
-        entries.IsEmpty || Level < FeatureLevel.V080 ? this : this with { Entries = Entries.Merge(entries) };
+        entries.IsEmpty ? this : this with { Entries = Entries.Merge(entries) };
 
     public ClusterState With(Member member) =>
         this with { Members = Members.SetItem(member.Id, Standing(Ring, Members.TryGetValue(member.Id, out var known) ? Member.Later(known, member) : member)) };

@@ -20,7 +20,7 @@ internal sealed record Datacenter(long Id, LinkStatus Status, string Source, Rev
     // Above every version that a site gives its own contacts.
     private const long GivenUpVersion = 1L << 40;
 
-    /// <summary>Unlinked by force. Recorded as a loss of the contacts, which a site of 0.6.0 relays.</summary>
+    /// <summary>Unlinked by force. Recorded as a loss of the contacts.</summary>
     public bool IsGivenUp => Status == LinkStatus.Unlinked && Contacts.Version == GivenUpVersion;
 
     public Datacenter GivenUp() => this with { Status = LinkStatus.Unlinked, Contacts = new(GivenUpVersion, []) };

@@ -4,7 +4,7 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.Membership;
 
-/// <summary>The binary format of a state's bucket moves. Clients and 0.5.0 nodes get the state without them.</summary>
+/// <summary>The binary format of a state's bucket moves. Clients get the state without them.</summary>
 internal static class MoveCodec
 {
     /// <summary>Writes nothing if there are no moves. The list must end its message.</summary>
@@ -48,28 +48,5 @@ internal static class MoveCodec
         for (var ns = from.ListLength(); ns > 0; ns--) move = move with { FormerNs = move.FormerNs.Add(from.Int()) };
         for (var nodes = from.ListLength(2); nodes > 0; nodes--) move = move.With(new NodeId(from.Text()), from.Count());
         return move;
-    }
-
-    /// <summary>The open moves as 0.5.0 saves them: the smallest former N, and the largest N.</summary>
-    internal static void WriteResizes(ByteWriter to, ClusterState state)
-    {
-        to.Count(state.OpenMoves.Count());
-        foreach (var (bucket, move) in state.OpenMoves)
-        {
-            to.Text(bucket);
-            to.Count(move.FormerNs.Min);
-            to.Count(move.MaxN);
-        }
-    }
-
-    internal static ClusterState ReadResizesInto(ClusterState state, BucketOptions defaults, ref ByteReader from)
-    {
-        for (var left = from.ListLength(); left > 0; left--)
-        {
-            var (bucket, min, max) = (from.Text(), from.Int(), from.Int());
-            var (n, known) = (state.OptionsOf(bucket, defaults).Quorum.N, state.MoveOf(bucket)!);
-            state = state.With(bucket, known.Covering(n, max == n ? [min] : [min, max]));
-        }
-        return state;
     }
 }

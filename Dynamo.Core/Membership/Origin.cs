@@ -10,11 +10,8 @@ internal readonly record struct Origin(string Cluster, NodeId Node, long Incarna
 /// <summary>The version of the protocol between nodes. A node announces the highest <see cref="FeatureLevel"/> that it accepts.</summary>
 internal static class NodeProtocol
 {
-    /// <summary>The version before gossip named one: its messages carry no seal.</summary>
-    public const int Unsealed = 1;
-
     public const int Current = (int)FeatureLevel.V0150;
 
-    /// <summary>Nodes of an older version are refused.</summary>
-    public const int Oldest = 2;
+    /// <summary>The lowest level at which the previous release behaves as this one expects.</summary>
+    public const FeatureLevel OldestMixed = FeatureLevel.V0120;
 }

@@ -18,7 +18,7 @@ internal sealed class RingVersion : IEquatable<RingVersion>
     // The next bits rank first rings: a provisional ring loses to any other, and a claimed ring wins.
     private const ulong RankBits = 0x00FF_FFFF_FF00_0000;
 
-    // A report of this impossible name marks a plan from or to a ring of fewer than N nodes. Older programs ignore it.
+    // A report of this impossible name marks a plan from or to a ring of fewer than N nodes.
     internal static readonly NodeId SmallRingMark = new("#small-ring");
 
     public static readonly RingVersion None = new(HashRing.None, HashRing.None, 0, ImmutableSortedDictionary<NodeId, MemberStatus>.Empty);
@@ -88,7 +88,7 @@ internal sealed class RingVersion : IEquatable<RingVersion>
     internal RingVersion AsClaimed() => new(From, To, PlanId | RankBits, Standings);
 
     /// <summary>
-    /// Marks a new plan from or to a ring of fewer than N nodes, from feature level 0.10.0 on. A node is then a primary of
+    /// Marks a new plan from or to a ring of fewer than N nodes. A node is then a primary of
     /// a partition only once it has received it, although that leaves fewer than N.
     /// </summary>
     internal RingVersion AsOfSmallRing() => new(From, To, PlanId, Standings, Reports.SetItem(SmallRingMark, default));
@@ -121,8 +121,8 @@ internal sealed class RingVersion : IEquatable<RingVersion>
     }
 
     /// <summary>
-    /// The partition's list shrinks, and the owners that stay must first compare with the others. Plans from feature level
-    /// 0.9.0 on say so by giving both tables one epoch, which older programs ignore.
+    /// The partition's list shrinks, and the owners that stay must first compare with the others. A plan says so
+    /// by giving both tables one epoch.
     /// </summary>
     internal bool Consolidates(int partition) =>
         !From.IsNone && From.Epoch == To.Epoch && From.Owners[partition].Length > To.Owners[partition].Length;

@@ -28,7 +28,7 @@ internal enum MarkKind : byte
     /// <summary>The whole site was started from copies, and sends nothing.</summary>
     Hold,
 
-    /// <summary>A linked site that cannot store items. The version is its id. Closed: it can.</summary>
+    /// <summary>Has no effect. Stored states hold such marks, and nodes relay them.</summary>
     OlderSite,
 
     /// <summary>A bucket's shared options and their <see cref="SiteMark.Past"/>. Only this kind crosses links.</summary>
@@ -57,7 +57,7 @@ internal sealed record SiteMark(long Version, MarkStage Stage = MarkStage.Open)
 
     /// <summary>
     /// The version vector of the options: for each site, the version of its last change among the options and their
-    /// predecessors. Empty: unknown, as for a change in a site of 0.6.0.
+    /// predecessors. Empty: unknown.
     /// </summary>
     public ImmutableSortedDictionary<string, long> Past { get; init; } = NoPast;
 
@@ -84,8 +84,8 @@ internal sealed record SiteMark(long Version, MarkStage Stage = MarkStage.Open)
 }
 
 /// <summary>
-/// A cluster's own notes about its links (docs/decisions/datacenters.md): a CRDT that spreads by gossip from feature level
-/// 0.7.0 on. Unlike <see cref="LinkState"/> it is not compared across links, so it works beside a site of any release.
+/// A cluster's own notes about its links (docs/decisions/datacenters.md): a CRDT that spreads by gossip.
+/// Unlike <see cref="LinkState"/> it is not compared across links.
 /// </summary>
 internal sealed class SiteState(ImmutableSortedDictionary<(MarkKind Kind, string Name), SiteMark> marks)
 {

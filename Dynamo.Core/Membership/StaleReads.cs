@@ -31,8 +31,6 @@ internal static class StaleReadRules
     /// <returns>The state after the change, and the reason why it is refused; null: it is accepted.</returns>
     public static (ClusterState State, string? Refused) Set(ClusterState state, string bucket, bool isAllowed)
     {
-        if (state.Level < FeatureLevel.V070)
-            return (state, $"the cluster is at feature level {state.Level.Release()}, and stale reads need 0.7.0");
         if (state.AllowsStale(bucket) == isAllowed) return (state, null);
         var holders = state.BucketTable.Records.Keys.Where(state.HasStaleChoice);
         return BucketTable.WhyFull(bucket, holders, "a choice of stale reads") is { } full ? (state, full)

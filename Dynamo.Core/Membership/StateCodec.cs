@@ -13,8 +13,7 @@ internal static class StateCodec
     private const int HasTtl = 0x80;
 
     // The header, the choices of stale reads, feeds and registers are encoded as withdrawn changes of impossible node
-    // names.
-    // Older releases ignore these, but save, gossip and merge them alike, so all compute the same state hash.
+    // names. The state's hash covers these bytes, so a change would split a mixed cluster.
     private const string StalePrefix = "#stale ", FeedPrefix = "#feed ", RegisterPrefix = "#register ";
     private static readonly NodeId LevelEntry = new("#level"), FoundingEntry = new("#founding"), SplitEntry = new("#split");
 

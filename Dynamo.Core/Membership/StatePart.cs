@@ -9,7 +9,7 @@ internal sealed record StatePart(
     Func<ClusterState, ClusterState, ClusterState> Merge, Func<ClusterState, ClusterState, bool> AreEqual,
     Func<ClusterState, ClusterState, DigestGroup, ClusterState> Copy)
 {
-    // The ring comes first because it decides the members' status, then the header because its level admits later parts.
+    // The ring comes first because it decides the members' status.
     public static readonly StatePart[] All =
     [
         In(DigestGroup.Ring, (a, b) => a.With(b.Ring), s => s.Ring, (a, b) => a with { Ring = b.Ring }),

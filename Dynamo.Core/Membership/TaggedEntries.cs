@@ -43,7 +43,7 @@ internal enum EntryTag
     /// <summary>By bucket: see <see cref="BucketMove.FormerW"/>.</summary>
     FormerW = 16,
 
-    /// <summary>By founding id, from feature level 0.9.0 on: see <see cref="Backup.Lineage"/>.</summary>
+    /// <summary>By founding id: see <see cref="Backup.Lineage"/>.</summary>
     FormerFounding = 18,
 
     /// <summary>By cause, a flag that stays off once accepted: see <see cref="Replicas.PossibleLoss"/>.</summary>
@@ -79,13 +79,13 @@ internal enum EntryTag
     /// <summary>By name that the cluster has had: see <see cref="Indexes.FormerNames"/>.</summary>
     FormerName = 29,
 
-    /// <summary>By credential and target, from feature level 0.9.0 on: see <see cref="Access.GrantEntries"/>.</summary>
+    /// <summary>By credential and target: see <see cref="Access.GrantEntries"/>.</summary>
     Grant = 30,
 
     /// <summary>Without a name: whether a credential without grants is refused.</summary>
     DefaultAccess = 31,
 
-    /// <summary>By node, a flag, from feature level 0.12.0 on: see <see cref="Gossip.StopNotices"/>.</summary>
+    /// <summary>By node, a flag: see <see cref="Gossip.StopNotices"/>.</summary>
     Stopping = 32,
 }
 
@@ -100,7 +100,7 @@ internal readonly record struct TaggedEntry(long Version, ReadOnlyMemory<byte> V
 }
 
 /// <summary>
-/// The extensible part of the gossiped state, from feature level 0.8.0 on. All entries merge by one rule, so a node
+/// The extensible part of the gossiped state. All entries merge by one rule, so a node
 /// also saves and relays the entries whose tag only a later release knows.
 /// </summary>
 internal sealed class TaggedEntries

@@ -29,7 +29,7 @@ internal abstract record BucketOption(string Name, string JsonName, OptionType T
 
     public static readonly RegisterOption Protected = RegisterOption.Tagged(
         "protected", "protected", OptionType.Switch, "on: refuse drop-bucket, a restore into the bucket, and a shorter TTL.",
-        "it is protected", FeatureLevel.V090, whyNot: _ => null);
+        "it is protected", whyNot: _ => null);
 
     /// <summary>A patch cannot set it: see <see cref="LinearizableSwitch"/>.</summary>
     public static readonly RegisterOption Linearizable = new(
@@ -94,11 +94,9 @@ internal sealed record RegisterOption(
     /// <summary>
     /// An option that is kept in the <see cref="BucketRegisters"/>, and so needs no codec and no merge of its own.
     /// </summary>
-    /// <param name="level">From which on every node obeys the option.</param>
     /// <param name="whyNot">The reason why a value is invalid, or null.</param>
     public static RegisterOption Tagged(
-        string name, string jsonName, OptionType type, string help, string description, FeatureLevel level,
-        Func<long, string?> whyNot)
+        string name, string jsonName, OptionType type, string help, string description, Func<long, string?> whyNot)
     {
         return new(name, jsonName, type, help, description, Get, Set);
 
@@ -108,8 +106,7 @@ internal sealed record RegisterOption(
 
         (ClusterState, string?) Set(ClusterState state, string bucket, long value, PatchContext at)
         {
-            if ((state.Level < level ? $"{name} needs feature level {level.Release()}" : whyNot(value)) is { } reason)
-                return (state, $"bucket {bucket}: {reason}");
+            if (whyNot(value) is { } reason) return (state, $"bucket {bucket}: {reason}");
             var holders = from named in state.BucketTable.Registers where named.Name == name select named.Bucket;
             if (BucketTable.WhyFull(bucket, holders, $"the option {name}") is { } full) return (state, full);
             var next =

@@ -33,10 +33,6 @@ internal sealed record BucketPatch(string Bucket)
 
     public bool SetsFields => IfVersion is not null || BucketOption.Fields.Any(option => this[option] is not null);
 
-    /// <summary>The name of a part that the formats before feature level 0.9.0 cannot carry.</summary>
-    public string? NewerPart => BucketOption.Registers.Except([BucketOption.AllowStale, BucketOption.Feed])
-        .FirstOrDefault(option => this[option] is not null)?.Name ?? (Index is null ? null : "an index");
-
     public long? this[BucketOption option] => Values.TryGetValue(option.Name, out var value) ? value : null;
 
     /// <param name="declaration">Encoded; empty drops the index.</param>

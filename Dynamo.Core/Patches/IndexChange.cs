@@ -19,7 +19,6 @@ internal static class IndexChange
     public static (ClusterState State, string? Refused) Set(
         ClusterState state, string bucket, string register, string value, PatchContext at)
     {
-        if (state.Level < FeatureLevel.V090) return (state, $"bucket {bucket}: an index needs feature level 0.9.0");
         var former = state.BucketTable[bucket].Registers[register];
         var renewed = state.With(new NamedRegister(bucket, register, former.Next(value, at.NowMs)));
         if (register == IndexBucket.DropRegister && value is "" or "1" && IndexBucket.Is(bucket, state, at.Site))
@@ -44,8 +43,6 @@ internal static class IndexChange
     private static string? WhyNot(ClusterState changed, IndexGeneration former, string value, string site) =>
         IndexGeneration.ValidateNames(former.Bucket, former.Name)?.Reason
         ?? (IndexDeclaration.Decode(value) is null ? $"the declaration of the index {former.Name} is invalid"
-        : IndexDeclaration.Decode(value) is { ReadsHourOffsets: true } && changed.Level < FeatureLevel.V0100
-            ? $"the declaration of the index {former.Name} needs feature level 0.10.0"
         : IndexBucket.Is(former.Bucket, changed, site) ? "it holds the entries of indexes, and cannot have one"
         : !changed.Links.Holds(site, former.Bucket)
             ? $"it is not kept in {site}: declare the index in one of its data centres"

@@ -31,7 +31,7 @@ internal static class IndexUpkeep
     /// <summary>Copies each feed's seeding into a <see cref="BucketFill"/>, since applications get no marks of the site.</summary>
     public static ClusterState MirrorSeeding(ClusterState state, string site)
     {
-        if (state.Level < FeatureLevel.V0100 || state.Links.IsEmpty) return state;
+        if (state.Links.IsEmpty) return state;
         var completeness = new SiteCompleteness(site, state);
         foreach (var (bucket, _) in state.Feeds())
         {

@@ -14,8 +14,7 @@ internal static class LinearizableSwitch
     // Added to the version at which a switch began. Going back beats a concurrent finish, and a new switch beats both.
     private const int Finish = 1, GoBack = 2, BeginAgain = 3;
 
-    // Two values of the register let a switch go back to an option that no operator has set. Nodes of 0.11.0 parse
-    // the first as Off, like any unknown value, and the second as TurningOn, since a list of names means their union.
+    // Two values of the register let a switch go back to an option that no operator has set.
     private const string Unset = "Unset";
     private const string TurningOnAfterOff = $"{nameof(Linearizability.Off)}, {nameof(Linearizability.TurningOn)}";
 
@@ -38,8 +37,6 @@ internal static class LinearizableSwitch
     public static string? WhyNotOffered(ClusterState state, string bucket)
     {
         if (StorageKey.WhyNotBucket(bucket) is { } invalid) return invalid;
-        if (state.Level < FeatureLevel.V0110)
-            return $"bucket {bucket}: linearizable needs feature level 0.11.0, and the cluster is at {state.Level.Release()}";
         if (bucket.StartsWith(IndexBucket.Prefix, StringComparison.Ordinal))
             return $"bucket {bucket}: a name that starts with '{IndexBucket.Prefix}' is for index entries, which need siblings";
         var holders = state.BucketTable.Registers.Where(named => named.Name == LinearizableBuckets.Register);
@@ -97,7 +94,7 @@ internal static class LinearizableSwitch
 
     /// <summary>
     /// Undoes concurrent commands and peers' changes that a linearizable bucket cannot bear. Also creates the
-    /// options of a bucket whose switch a node of 0.11.0 has finished without any.
+    /// options of a bucket that a stored state has switched without any.
     /// </summary>
     public static ClusterState Reconcile(ClusterState state, string site, BucketOptions defaults)
     {

@@ -32,14 +32,8 @@ internal sealed record RingPlan(
     /// <param name="fallback">Options of buckets that have none of their own. The ring has as many replicas as the largest N of any bucket.</param>
     /// <param name="isReachable">Whether the planning node believes a member reachable.</param>
     /// <exception cref="PlanException">There is no ring yet, no node would be left, or there is nothing to do.</exception>
-    public static RingPlan Of(ClusterState state, BucketOptions fallback, Func<NodeId, bool> isReachable) =>
-        Of(state, fallback, isReachable, state.Level);
-
-    /// <param name="planner">Makes the plan as this release does, at most the cluster's level.</param>
-    internal static RingPlan Of(ClusterState state, BucketOptions fallback, Func<NodeId, bool> isReachable, FeatureLevel planner)
+    public static RingPlan Of(ClusterState state, BucketOptions fallback, Func<NodeId, bool> isReachable)
     {
-        // Whether owners may move forward in their lists.
-        var mayPromote = planner >= FeatureLevel.V060;
         var ring = state.Ring;
         if (ring.To.IsNone) throw new PlanException("there is no ring yet");
         var staged = state.Staged.ToDictionary();
@@ -59,29 +53,29 @@ internal sealed record RingPlan(
         // With an N above the lists' length, primaries come from the walk, which would shift as other partitions move.
         ImmutableArray<ImmutableArray<NodeId>> primaries =
             [.. serving.Owners.Select((_, p) => serving.Primaries(p, replicas).ToImmutableArray())];
-        var current = mayPromote ? primaries : serving.Owners;
         ImmutableArray<NodeId> removed =
         [
             .. staged.Where(s => s.Value.Kind == ChangeKind.ForceRemove || (s.Value.Kind == ChangeKind.Replace && !isReachable(s.Key))).Select(s => s.Key).Order(),
         ];
-        var overtakes = planner >= FeatureLevel.V0110 && !ring.IsSettled && !removed.IsEmpty && !Splitting.IsStaged(state);
+        var overtakes = !ring.IsSettled && !removed.IsEmpty && !Splitting.IsStaged(state);
         var overtaking = overtakes ? new Overtaking(ring, sizes, claimants, IsLost) : null;
-        var start = overtaking is null ? current : [.. current.Select((list, p) => overtaking.StartOf(p, list, replacements.ContainsKey))];
+        var start = overtaking is null ? primaries : [.. primaries.Select((list, p) => overtaking.StartOf(p, list, replacements.ContainsKey))];
         var claimed = Claim.Assign(start, claimants, replicas, replacements);
-        mayPromote &= current.All(list => list.Length <= claimed[0].Length);
+        // Whether owners may move forward in their lists.
+        var mayPromote = primaries.All(list => list.Length <= claimed[0].Length);
         if (mayPromote) claimed = ClaimPrefixes.Order(claimed, [.. claimants], sizes);
         var owners = overtaking is null ? claimed : [.. claimed.Select((list, p) => overtaking.Pin(p, list))];
         var target = new HashRing(ring.Epoch + 1, owners);
         if (staged.Count == 0 && target.HasOwnersOf(ring.Serving))
             throw new PlanException("nothing is staged, and the ring needs no rebalancing");
-        ImmutableArray<ImmutableArray<NodeId>> complete = [.. current.Zip(owners, WithoutPromoted)];
+        ImmutableArray<ImmutableArray<NodeId>> complete = [.. primaries.Zip(owners, WithoutPromoted)];
         // With fewer than N nodes, no new owner replaces a departing one, whose writes may have one other copy or none.
-        var consolidates = state.Level >= FeatureLevel.V090 && target.Nodes.Count < Math.Min(replicas, serving.Nodes.Count);
-        var isSmall = state.Level >= FeatureLevel.V0100 && primaries.Concat(owners).Any(list => list.Length < replicas);
+        var consolidates = target.Nodes.Count < Math.Min(replicas, serving.Nodes.Count);
+        var isSmall = primaries.Concat(owners).Any(list => list.Length < replicas);
         var source = new HashRing(consolidates ? target.Epoch : ring.Epoch, isSmall || mayPromote ? primaries : complete);
         return new RingPlan(
             ring.Epoch, IdOf(ring.Serving, target, staged, removed), target, claimants, removed, Claim.Moves(complete, owners),
-            Claim.Risks(owners, claimants, replicas), [.. Enumerable.Range(0, target.PartitionCount).Where(p => current[p].All(IsLost))])
+            Claim.Risks(owners, claimants, replicas), [.. Enumerable.Range(0, target.PartitionCount).Where(p => primaries[p].All(IsLost))])
         { Source = source, IsOfSmallRing = isSmall, NeedsFollowUp = !owners.SequenceEqual(claimed) };
 
         // An owner that moves forward may become a primary of buckets with a smaller N. It has none

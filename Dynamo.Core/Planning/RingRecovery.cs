@@ -40,7 +40,7 @@ internal readonly record struct RingRecovery(long Epoch, (long Epoch, ulong Plan
     /// <summary>Says that the nodes' stores do not continue the cluster's latest history.</summary>
     /// <param name="floor">The time in milliseconds, or more: the recovery's epoch will not be lower.</param>
     public static ClusterState Enrol(ClusterState state, IEnumerable<NodeId> nodes, long floor) =>
-        state.Level < FeatureLevel.V0100 ? state : state.With(nodes.Aggregate(state.Entries, (entries, node) =>
+        state.With(nodes.Aggregate(state.Entries, (entries, node) =>
         {
             // By the clock, because another copy may have a later flag of this node that is off.
             var version = Math.Max(entries[EntryTag.Recovering, node.Name].Version, 2 * Math.Min(floor, MaxClockMs));

@@ -35,7 +35,6 @@ internal static class Splitting
     public static void Check(ClusterState state)
     {
         var reason = state.Ring.To.IsNone ? "there is no ring yet"
-            : state.Level < FeatureLevel.V080 ? "a split needs feature level 0.8.0"
             : !state.Ring.IsSettled ? $"the change of epoch {state.Ring.Epoch} is in progress: wait for it"
             : state.Ring.To.PartitionCount == HashRing.MaxPartitions ? $"{HashRing.MaxPartitions} partitions are the limit"
             : state.Links.HasPeers ? "linked data centres need equal partition counts: unlink them for a split"

@@ -91,12 +91,9 @@ internal static class Staging
         if (state.Members.TryGetValue(view.Self, out var self) && self.Status == MemberStatus.Joining)
             throw new PlanException($"node {view.Self} has not joined yet: commit through a ring member");
         if (epoch != baseEpoch) throw new PlanException($"the ring is at epoch {epoch} now, but the plan was made for epoch {baseEpoch}: plan again");
-        // Clients compute the plan that they show, and older ones compute it differently.
-        FeatureLevel[] planners = [state.Level, FeatureLevel.V0100, FeatureLevel.V050];
-        return planners.Where(planner => planner <= state.Level).Distinct()
-            .Select(planner => RingPlan.Of(state, fallback, node => IsReachable(view, node), planner))
-            .FirstOrDefault(plan => plan.Id == planId)
-            ?? throw new PlanException("the staged changes, or the reachability of a replaced node, changed since the plan: plan again");
+        var plan = RingPlan.Of(state, fallback, node => IsReachable(view, node));
+        return plan.Id == planId ? plan : throw new PlanException(
+            "the staged changes, or the reachability of a replaced node, changed since the plan: plan again");
     }
 
     private static void CheckReplacement(ClusterState state, Member old, NodeId? by)

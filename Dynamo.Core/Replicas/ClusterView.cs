@@ -25,10 +25,6 @@ internal sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHas
     /// <summary>The node may have been removed, and asks (<see cref="Gossip.Lifecycle"/>): until it knows, it takes no requests.</summary>
     public bool IsInDoubt { get; init; }
 
-    /// <summary>The state as peers get it. Bucket moves stay local until every member can read them.</summary>
-    internal ClusterState Gossiped => Level >= FeatureLevel.V060 ? State
-        : State with { BucketTable = State.BucketTable.Map((_, bucket) => bucket with { Move = null }) };
-
     /// <summary>The owners that serve each partition now.</summary>
     public HashRing Ring => State.Ring.Serving;
 

@@ -135,8 +135,8 @@ internal sealed class Completeness(ClusterView view, BucketOptions defaults, Sto
     ];
 
     // Other nodes may count an incoming owner in write quorums already. One that is down is awaited only if it is known to
-    // have received the partition: its move may wait for this refill. Older nodes compare only partitions that they serve.
-    private IEnumerable<NodeId> IncomingSourcesOf(int partition) => view.Level < FeatureLevel.V0110 ? []
-        : _owners.ReceiversOf(partition).Where(node =>
+    // have received the partition: its move may wait for this refill.
+    private IEnumerable<NodeId> IncomingSourcesOf(int partition) =>
+        _owners.ReceiversOf(partition).Where(node =>
             view.IsHealthy(node) || view.State.Ring.Reports.GetValueOrDefault(node).Contains(partition));
 }

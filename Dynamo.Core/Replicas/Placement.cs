@@ -21,9 +21,9 @@ internal sealed class Placement(ClusterView view, BucketOptions fallback)
         [.. view.State.ReplicaCounts(fallback).Union(view.State.OpenMoves.SelectMany(move => move.Value.FormerNs)).Order()];
 
     /// <summary>Two nodes with the same id agree on the owners of every key.</summary>
-    /// <returns>0: the ring or an N is changing, or the feature level is below 0.8.0.</returns>
+    /// <returns>0: the ring or an N is changing.</returns>
     internal static uint SettledId(ClusterState state) =>
-        state.Level < FeatureLevel.V080 || state.Ring is not { IsSettled: true, To.IsNone: false } || state.OpenMoves.Any() ? 0
+        state.Ring is not { IsSettled: true, To.IsNone: false } || state.OpenMoves.Any() ? 0
         : 1 | (uint)XxHash3.HashToUInt64(MemoryMarshal.AsBytes<long>(
             [state.Ring.Epoch, (long)state.Ring.PlanId, state.BucketTable.LastMoves.Values.Sum(move => move.Generation)]));
 
@@ -62,13 +62,6 @@ internal sealed class Placement(ClusterView view, BucketOptions fallback)
 
     /// <summary>A plan gives this node the partition, which it does not serve yet.</summary>
     public bool IsIncoming(int partition) => view.State.Ring.IsIncoming(view.Self, partition);
-
-    /// <summary>
-    /// The peer receives the partition, and must wait for this node's refill. Two owners that both move forward do not
-    /// wait, because each one's refill needs the other. From feature level 0.7.0 on, the receiver decides.
-    /// </summary>
-    internal bool NeedsCompleteSource(NodeId peer, int partition) => view.Level < FeatureLevel.V070
-        && view.State.Ring.IsIncoming(peer, partition) && !(IsIncoming(partition) && Listed(partition).Contains(peer));
 
     /// <summary>For each N under which a plan makes this node a primary, the current primaries that are not gone.</summary>
     internal NodeId[][] SourcesOf(int partition) =>

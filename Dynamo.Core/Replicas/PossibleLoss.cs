@@ -68,8 +68,7 @@ internal static class PossibleLoss
 
     /// <param name="cause">Unique to the incident, so that accepting one incident never covers another.</param>
     public static ClusterState Record(ClusterState state, string cause) =>
-        state.Level < FeatureLevel.V090
-            ? state : state.With(TaggedEntries.Empty.WithFlag(EntryTag.PossibleLoss, cause, isOn: true));
+        state.With(TaggedEntries.Empty.WithFlag(EntryTag.PossibleLoss, cause, isOn: true));
 
     public static ClusterState Accept(ClusterState state) => state.With(state.Entries.All(EntryTag.PossibleLoss).Aggregate(
         state.Entries, (entries, cause) => entries.WithFlag(EntryTag.PossibleLoss, cause.Name, isOn: false)));

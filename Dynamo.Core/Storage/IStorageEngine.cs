@@ -104,9 +104,6 @@ internal interface IStorageEngine : IDisposable
 
     StoreFigures Figures { get; }
 
-    /// <summary>Some record or hint has a sort key. Cheap.</summary>
-    bool HasItems { get; }
-
     IWriteJournal Journal { get; }
 
     IFeedIndexes Feeds { get; }
@@ -135,11 +132,6 @@ internal interface IStorageEngine : IDisposable
     /// <summary>Like <see cref="Digest"/>, but never waits for a disk.</summary>
     /// <inheritdoc cref="Find" path="/returns"/>
     ulong? FindDigest(RecordKey key) => Find(key)?.Digest(key.Key);
-
-    /// <summary>Allows the file formats of the cluster's feature level, which older releases then refuse. Cheap.</summary>
-    void UseFeatureLevel(FeatureLevel level)
-    {
-    }
 
     /// <summary>Counts the reads of gets, to which compactions yield as they do to writes. Cheap.</summary>
     void NoteReads(int count)

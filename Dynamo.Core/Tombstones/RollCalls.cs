@@ -59,16 +59,15 @@ internal sealed class RollCalls(ClusterState state)
     /// <summary>The last call that all members have answered.</summary>
     public long Completed => Awaited.Any() ? Stamp.Call - 1 : Stamp.Call;
 
-    public bool MayBegin =>
-        state.Level >= FeatureLevel.V080 && !state.Ring.To.IsNone && !state.UnmetOwners.Any() && !Awaited.Any();
+    public bool MayBegin => !state.Ring.To.IsNone && !state.UnmetOwners.Any() && !Awaited.Any();
 
     // The plan that removes a node may still lose to another.
     private IEnumerable<NodeId> Members => state.Holders.Select(member => member.Id).Union(state.RingMembers)
         .Union(state.Members.Keys.Where(node => state.IsGone(node) && !state.IsGoneForGood(node)));
 
     /// <summary>A marked copy may be from another history, so its calls must judge no store.</summary>
-    public static ClusterState Forget(ClusterState saved) => saved.Level < FeatureLevel.V090 ? saved
-        : saved with { Entries = saved.Entries.Without(EntryTag.RollCall).Without(EntryTag.RollAnswer) };
+    public static ClusterState Forget(ClusterState saved) =>
+        saved with { Entries = saved.Entries.Without(EntryTag.RollCall).Without(EntryTag.RollAnswer) };
 
     /// <summary>
     /// Answers make a node's former store old, so they wait while that store may hold the only copy of a write: during the

@@ -198,7 +198,6 @@ internal sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan d
 
     private string? WhyNotYet(BucketMove move) =>
         !View.State.Ring.IsSettled ? "the ring change"
-        : View.Level < FeatureLevel.V060 && move.Unaware(View.State).Any() ? "the feature level to rise"
         : move.Unaware(View.State).ToArray() is [var first, ..]
             ? $"node {first} is down, or has not acknowledged the change of N" : null;
 

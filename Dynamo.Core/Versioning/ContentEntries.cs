@@ -5,8 +5,7 @@ namespace Dynamo.Core.Versioning;
 
 /// <summary>
 /// Encodes the siblings' content headers and the update log as version vector entries with a count of 0, eight bytes each.
-/// Such entries name no write, so older releases skip them, whereas a new sibling flag would make them reject the
-/// whole message (docs/decisions/compatibility.md). They exist only in the encoded set, never in a clock or digest.
+/// Such entries name no write. They exist only in the encoded set, never in a clock or digest.
 /// </summary>
 internal static class ContentEntries
 {

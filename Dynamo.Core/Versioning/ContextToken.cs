@@ -14,18 +14,14 @@ internal sealed class BadContextException(string message) : Exception(message);
 /// context, and 8 bytes of a keyed hash over both and the key under the cluster's secret. A forged or truncated context,
 /// or one of another key or cluster, is refused, so that it cannot replace writes that its bearer never saw.
 /// </summary>
-/// <remarks>Not thread-safe: it reuses its seals and its buffer.</remarks>
-internal sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
+/// <remarks>Not thread-safe: it reuses its seal and its buffer.</remarks>
+internal sealed class ContextToken(ReadOnlySpan<byte> clusterSecret)
 {
     private const byte Form = 3;
-
-    /// <summary>That of version 0.3.</summary>
-    private const byte FormerForm = 2;
 
     private const int TagBytes = 8;
 
     private readonly SipSeal _seal = new(clusterSecret);
-    private readonly Blake3Seal _formerSeal = new(clusterSecret);
     private readonly ByteWriter _written = new();
 
     public byte[] Seal(CausalContext context, StorageKey key) => Seal(context, key, []);
@@ -54,8 +50,8 @@ internal sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposab
         var bytes = token.Span;
         var body = bytes[..^TagBytes];
         Span<byte> tag = stackalloc byte[TagBytes];
-        if (FormOf(body) == Form) _seal.Write(body, key, tag);
-        else _formerSeal.Write(body, key, tag);
+        CheckForm(body);
+        _seal.Write(body, key, tag);
         // One comparison, whose time tells nothing of the bytes.
         if (BinaryPrimitives.ReadUInt64LittleEndian(tag) != BinaryPrimitives.ReadUInt64LittleEndian(bytes[^TagBytes..]))
             throw new BadContextException("the context was not issued for this key by this cluster, or was altered");
@@ -67,14 +63,14 @@ internal sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposab
     public static CausalContext Peek(ReadOnlyMemory<byte> token) =>
         token.Length <= TagBytes ? CausalContext.Empty : Read(token[..^TagBytes], out _);
 
-    public void Dispose() => _formerSeal.Dispose();
-
-    private static byte FormOf(ReadOnlySpan<byte> body) => body[0] is var form && form is Form or FormerForm
-        ? form : throw new BadContextException($"the context has unsupported format {form}: get the key again");
+    private static void CheckForm(ReadOnlySpan<byte> body)
+    {
+        if (body[0] != Form) throw new BadContextException($"the context has unsupported format {body[0]}: get the key again");
+    }
 
     private static CausalContext Read(ReadOnlyMemory<byte> body, out ImmutableArray<UpdateLog.Entry> unsettled)
     {
-        FormOf(body.Span);
+        CheckForm(body.Span);
         var reader = new ByteReader(body[1..]);
         try
         {

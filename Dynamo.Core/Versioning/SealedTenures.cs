@@ -1,8 +1,8 @@
 namespace Dynamo.Core.Versioning;
 
 /// <summary>
-/// Names the parts of a counter that have forgotten the ids of their increments. Release 0.6.0 subtracts the increments that
-/// one of two parts with the same dot lacks, so a sealed part has an alias: to 0.6.0 it is a new part that replaces the old.
+/// Names the parts of a counter that have forgotten the ids of their increments. A sealed part has an alias, and so
+/// is stored as a new part that replaces the old.
 /// </summary>
 internal static class SealedTenures
 {

@@ -27,8 +27,7 @@ internal sealed record BucketSizeDocument(
 }
 
 /// <param name="Values">Empty if the key does not exist.</param>
-/// <param name="HasMetadata">False if an older node responded, which reports no TTL or content type.</param>
-internal sealed record PreviewDocument(IReadOnlyList<ValuePreview> Values, bool HasMetadata);
+internal sealed record PreviewDocument(IReadOnlyList<ValuePreview> Values);
 
 /// <param name="Kind">text, binary (shown as hex), or the name of a data type (shown as JSON).</param>
 /// <param name="Bytes">The size of the whole value; absent for data types.</param>

@@ -66,7 +66,7 @@ internal sealed class BrowseRoutes(NodeAccess node)
         var got = read.Value;
         var values = got.Values.Zip(got.Metadata, Preview).Concat(got.Data.Select(data => Preview(data, got.DataTtl)));
         http.Response.Headers.CacheControl = "no-store";
-        await Answer.JsonAsync(http, new([.. values], got.HasMetadata), HttpJson.Plain.PreviewDocument);
+        await Answer.JsonAsync(http, new([.. values]), HttpJson.Plain.PreviewDocument);
     }
 
     private static ValuePreview Preview(ReadOnlyMemory<byte> value, ValueMetadata metadata)

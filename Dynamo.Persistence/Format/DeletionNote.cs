@@ -29,7 +29,7 @@ internal sealed record DeletionNote(long DeletedTo, long Covered, long PurgingTo
         return to.ToArray();
     }
 
-    /// <summary>The copy in a head's content type. Its value has no room, since 0.9.0 rejects additions.</summary>
+    /// <summary>The copy in a head's content type. The format of the head's value has no room for it.</summary>
     public static DeletionNote InContentType(DynamoKey key, string? type)
     {
         if (type?.StartsWith(ContentTypePrefix, StringComparison.Ordinal) != true) return Empty;

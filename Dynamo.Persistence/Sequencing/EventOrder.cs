@@ -54,7 +54,7 @@ internal sealed class EventOrder(IRecords records)
     public Task PutHeartbeatAsync(SequencerHeartbeat heartbeat, DynamoContext context) =>
         records.PutAsync(records.Layout.Heartbeat, heartbeat.Encode(), context);
 
-    /// <summary>Makes the running sequencer yield, and the next one start a generation. Those of 0.10.0 do so too.</summary>
+    /// <summary>Makes the running sequencer yield, and the next one start a generation.</summary>
     public async Task RequestGenerationAsync()
     {
         var (last, context) = await GetHeartbeatAsync().ConfigureAwait(false);

@@ -74,14 +74,7 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
 
     private async Task<T> SendOnceAsync<T>(Func<Task<T>> request)
     {
-        try
-        {
-            await _bucket.PassAsync().ConfigureAwait(false);
-            return await request().ConfigureAwait(false);
-        }
-        catch (DynamoBadRequestException e) when (e.Field == "n")
-        {
-            throw new DynamoBadRequestException("the journal needs nodes of 0.9.0 or later: upgrade all nodes first");
-        }
+        await _bucket.PassAsync().ConfigureAwait(false);
+        return await request().ConfigureAwait(false);
     }
 }

@@ -8,6 +8,13 @@ namespace Dynamo.Protocol;
 
 internal static class AccessCodec
 {
+    public static EnforcementQuery ReadQuery(ref ByteReader from)
+    {
+        // The flag is always false.
+        _ = from.Bool();
+        return new();
+    }
+
     public static void Write(ByteWriter to, ChangeGrants m)
     {
         to.List(m.Change.Grants, grant =>

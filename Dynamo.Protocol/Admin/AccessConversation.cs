@@ -4,16 +4,13 @@ using Dynamo.Core.Measurement;
 
 namespace Dynamo.Protocol;
 
-// All messages of this file need feature level 0.9.0.
-
 /// <summary>To a gossiper; answered by <see cref="Acknowledged"/> or <see cref="AdminRefused"/>.</summary>
 internal sealed record ChangeGrants(GrantChange Change) : IWireMessage;
 
 /// <summary>To a gossiper; answered by <see cref="Enforcement"/>.</summary>
-/// <param name="Saves">The response waits until the node has saved its grants.</param>
-internal sealed record EnforcementQuery(bool Saves) : IWireMessage;
+internal sealed record EnforcementQuery : IWireMessage;
 
-/// <param name="Hash">Of the grants in force; 0: there are none, or they could not be saved.</param>
+/// <param name="Hash">Of the grants in force; 0: there are none.</param>
 /// <param name="Warnings">The ways around the grants at this node.</param>
 internal sealed record Enforcement(ulong Hash, ImmutableArray<string> Warnings) : IWireMessage;
 

@@ -102,22 +102,6 @@ internal static class AdminCodec
 
     public static ScanPage ReadPage(ref ByteReader from) => new(AntiEntropyCodec.ReadDigests(ref from), from.Bool());
 
-    public static void Write(ByteWriter to, SetBucket m)
-    {
-        to.Text(m.Bucket);
-        StateCodec.Write(to, m.Options);
-    }
-
-    public static SetBucket ReadSetBucket(ref ByteReader from) => new(from.Text(), StateCodec.ReadOptions(ref from));
-
-    public static void Write(ByteWriter to, SetStaleReads m)
-    {
-        to.Text(m.Bucket);
-        to.Bool(m.IsAllowed);
-    }
-
-    public static SetStaleReads ReadSetStaleReads(ref ByteReader from) => new(from.Text(), from.Bool());
-
     public static void Write(ByteWriter to, BucketSet m)
     {
         to.Text(m.Bucket);

@@ -81,24 +81,15 @@ internal sealed record KeyReport(
 /// <summary>Asks one node for the digests of its own keys in a range of tokens, both ends included, after a key.</summary>
 internal sealed record ScanRequest(Token First, Token Last, StorageKey? After, int Max) : IWireMessage
 {
-    /// <summary>
-    /// A flag in <see cref="Max"/>: digests also tell living siblings from expired and buried ones. Older nodes take it
-    /// for a large page size, which they cap, and send plain digests.
-    /// </summary>
+    /// <summary>A flag in <see cref="Max"/>: digests also tell living siblings from expired and buried ones.</summary>
     public const int WithLiveness = 1 << 30;
 
-    /// <summary>A flag like <see cref="WithLiveness"/>: the asker decodes items. Others are refused a page with any.</summary>
+    /// <summary>A flag like <see cref="WithLiveness"/>. Without it, a node of 0.14.0 refuses a page that has items.</summary>
     public const int WithItems = 1 << 29;
 }
 
 /// <param name="IsLast">There are no more keys in the range; true only for an empty page.</param>
 internal sealed record ScanPage(ImmutableArray<KeyDigest> Keys, bool IsLast) : IWireMessage;
-
-/// <summary>Sets a bucket's options, for the whole cluster.</summary>
-internal sealed record SetBucket(string Bucket, BucketOptions Options) : IWireMessage;
-
-/// <summary>Allows or forbids stale reads of a bucket, for the whole cluster. Needs feature level 0.7.0.</summary>
-internal sealed record SetStaleReads(string Bucket, bool IsAllowed) : IWireMessage;
 
 /// <param name="Version">The number of times the bucket was set; gossip spreads the options to all nodes.</param>
 internal sealed record BucketSet(string Bucket, long Version) : IWireMessage;

@@ -10,11 +10,11 @@ internal static class BackupCodec
     public static void Write(ByteWriter to, TakeSnapshot m)
     {
         to.Fixed64(m.Id);
-        to.FlaggedCount(m.Partitions, m.KnowsItems);
+        // Without the flag, a node of 0.14.0 refuses a snapshot that has items.
+        to.FlaggedCount(m.Partitions, true);
     }
 
-    public static TakeSnapshot ReadTake(ref ByteReader from) =>
-        new(from.Fixed64(), from.FlaggedCount(out var knowsItems)) { KnowsItems = knowsItems };
+    public static TakeSnapshot ReadTake(ref ByteReader from) => new(from.Fixed64(), from.FlaggedCount(out _));
 
     public static void Write(ByteWriter to, SnapshotQuery m) => to.Fixed64(m.Id);
 

@@ -7,23 +7,11 @@ namespace Dynamo.Protocol;
 
 /// <summary>
 /// Asks a node to fix what its store holds now; answered by <see cref="SnapshotState"/>, or <see cref="AdminRefused"/>. A node keeps up to eight
-/// snapshots, and before 0.8.0 only the last.
+/// snapshots.
 /// </summary>
 /// <param name="Id">Chosen by the asker.</param>
 /// <param name="Partitions">The snapshot is read in this many equal parts of the key space.</param>
-internal sealed record TakeSnapshot(ulong Id, int Partitions) : IWireMessage
-{
-    /// <summary>
-    /// The asker marks a backup with items; others are refused a snapshot with any. Needs feature level 0.7.0.
-    /// </summary>
-    public bool KnowsItems { get; init; }
-}
-
-/// <summary>
-/// The asker's manifest keeps the option linearizable. Others are refused a snapshot while a bucket has that option. Needs
-/// feature level 0.11.0.
-/// </summary>
-internal sealed record TakeLinearizableSnapshot(TakeSnapshot Take) : IWireMessage;
+internal sealed record TakeSnapshot(ulong Id, int Partitions) : IWireMessage;
 
 /// <summary>Asks how far a snapshot is; answered as <see cref="TakeSnapshot"/> is.</summary>
 internal sealed record SnapshotQuery(ulong Id) : IWireMessage;
@@ -38,12 +26,12 @@ internal sealed record SnapshotState(StoreId Store, double Progress, ImmutableAr
     public bool HasItems { get; init; }
 }
 
-/// <summary>Since 0.6.0, for a finished snapshot; answered by <see cref="SnapshotCoverage"/>, or <see cref="AdminRefused"/>.</summary>
+/// <summary>For a finished snapshot; answered by <see cref="SnapshotCoverage"/>, or <see cref="AdminRefused"/>.</summary>
 internal sealed record CoverageQuery(ulong Id) : IWireMessage;
 
 internal sealed record SnapshotCoverage(ReplicaCoverage Coverage) : IWireMessage;
 
-/// <summary>Since 0.6.0: clears a node's record of lost partitions; answered by <see cref="LossesAccepted"/>.</summary>
+/// <summary>Clears a node's record of lost partitions; answered by <see cref="LossesAccepted"/>.</summary>
 internal sealed record AcceptLosses : IWireMessage
 {
     public static readonly AcceptLosses Instance = new();
@@ -63,14 +51,14 @@ internal sealed record RecordsPage(BackupPage Page) : IWireMessage;
 internal sealed record DropSnapshot(ulong Id) : IWireMessage;
 
 /// <summary>
-/// To a gossiper, from feature level 0.8.0 on: announces a complete backup that began so long ago. The response is the
+/// To a gossiper: announces a complete backup that began so long ago. The response is the
 /// same message, with the age of the last backup that the node knows.
 /// </summary>
 /// <param name="AgeMs">Null: the request only asks, or the node knows of no backup.</param>
 internal sealed record LastBackup(long? AgeMs) : IWireMessage;
 
 /// <summary>
-/// To a gossiper, from feature level 0.9.0 on: a whole restore adds the backup's foundings to the cluster's
+/// To a gossiper: a whole restore adds the backup's foundings to the cluster's
 /// <see cref="Lineage"/>. The response is the same message, with the ids that the node has accepted.
 /// </summary>
 internal sealed record AdoptFoundings(ImmutableArray<long> Ids) : IWireMessage
@@ -79,7 +67,7 @@ internal sealed record AdoptFoundings(ImmutableArray<long> Ids) : IWireMessage
 }
 
 /// <summary>
-/// To the gossiper, from feature level 0.10.0 on: a whole backup was restored, so no disk of the lost cluster may change
+/// To the gossiper: a whole backup was restored, so no disk of the lost cluster may change
 /// the ring or revive deleted keys. The response is <see cref="Acknowledged"/>.
 /// </summary>
 /// <param name="MinEpoch">Above the foundings and the epoch of the last recovery that the backup knows.</param>

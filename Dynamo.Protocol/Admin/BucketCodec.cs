@@ -11,24 +11,14 @@ internal static class BucketCodec
     public static void Write(ByteWriter to, PatchBucket m)
     {
         to.Text(m.Patch.Bucket);
-        if (m is PatchWholeBucket)
+        to.List(m.Patch.Values, option =>
         {
-            to.Nullable(m.Patch.SetsFields ? m.Patch.Over(BucketOptions.Default) : null, StateCodec.Write);
-            to.Optional(m.Patch[BucketOption.AllowStale], (_, choice) => to.Bool(choice != 0));
-            to.Optional(m.Patch[BucketOption.Feed], (_, ms) => to.Count(ms));
-        }
-        else
-        {
-            to.List(m.Patch.Values, option =>
-            {
-                to.Text(option.Key);
-                to.Count(option.Value);
-            });
-            to.Optional(m.Patch.IfVersion, (_, version) => to.Count(version));
-        }
+            to.Text(option.Key);
+            to.Count(option.Value);
+        });
+        to.Optional(m.Patch.IfVersion, (_, version) => to.Count(version));
         to.Optional(m.Patch.Sites, (_, sites) => to.List(sites, to.Text));
         to.Bool(m.IsDryRun);
-        if (m is PatchWholeBucket) return;
         to.Optional(m.Patch.Index, (_, index) =>
         {
             to.Text(index.Register);
@@ -43,14 +33,6 @@ internal static class BucketCodec
         patch = patch with { Values = values, IfVersion = ReadNumber(ref from), Sites = ReadSites(ref from) };
         var isDryRun = from.Bool();
         return new(patch with { Index = from.Optional((ref index) => (index.Text(), index.Text())) }, isDryRun);
-    }
-
-    public static PatchWholeBucket ReadWholePatch(ref ByteReader from)
-    {
-        var patch = new BucketPatch(from.Text()).With(from.Nullable(StateCodec.ReadOptions))
-            .With(BucketOption.AllowStale, from.Optional((ref part) => part.Bool() ? 1 : 0))
-            .With(BucketOption.Feed, ReadNumber(ref from));
-        return new(patch with { Sites = ReadSites(ref from) }, from.Bool());
     }
 
     public static void Write(ByteWriter to, BucketStates m) => to.List(m.Buckets, bucket =>

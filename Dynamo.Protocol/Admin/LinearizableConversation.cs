@@ -7,13 +7,13 @@ namespace Dynamo.Protocol;
 
 /// <summary>
 /// Asks a gossiper for one step of <see cref="Core.Patches.LinearizableSwitch"/>. Answered by <see cref="Acknowledged"/>
-/// or <see cref="AdminRefused"/>. Needs feature level 0.11.0.
+/// or <see cref="AdminRefused"/>.
 /// </summary>
 internal sealed record SwitchLinearizable(string Bucket, Linearizability Next, long FromVersion) : IWireMessage;
 
 /// <summary>
 /// Asks a replica for the next keys of a bucket that have a value or a proposal, once its earlier writes are stored.
-/// Answered by <see cref="HeldKeys"/> or <see cref="AdminRefused"/>. Needs feature level 0.11.0.
+/// Answered by <see cref="HeldKeys"/> or <see cref="AdminRefused"/>.
 /// </summary>
 internal sealed record HeldKeysRequest(string Bucket, StorageKey? After, HeldKeysPurpose Purpose) : IWireMessage;
 

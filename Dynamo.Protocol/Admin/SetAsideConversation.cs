@@ -5,14 +5,14 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Protocol;
 
-/// <summary>Restores or discards the next page of the records that an old store has set aside. Since 0.8.0.</summary>
+/// <summary>Restores or discards the next page of the records that an old store has set aside.</summary>
 /// <param name="Bucket">Empty: all buckets.</param>
 internal record SetAsideOrder(bool Restores, string Bucket, StorageKey? After) : IWireMessage;
 
-/// <summary>Level 0.9.0: discards the next page, even if it may hold the only copy of a write.</summary>
+/// <summary>Discards the next page, even if it may hold the only copy of a write.</summary>
 internal sealed record ForcedDiscard(string Bucket, StorageKey? After) : SetAsideOrder(Restores: false, Bucket, After);
 
-/// <summary>Level 0.9.0: compares the next page of set-aside records with their replicas.</summary>
+/// <summary>Compares the next page of set-aside records with their replicas.</summary>
 /// <param name="Bucket">Empty: all buckets.</param>
 internal sealed record SetAsideQuery(string Bucket, StorageKey? After) : IWireMessage;
 

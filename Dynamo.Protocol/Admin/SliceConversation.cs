@@ -5,8 +5,6 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Protocol;
 
-// All messages of this file need feature level 0.10.0.
-
 /// <summary>Asks a node for its share of the declared indexes of some buckets.</summary>
 internal sealed record SlicesRequest(ImmutableArray<string> Buckets) : IWireMessage;
 

@@ -4,7 +4,7 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Protocol;
 
-/// <summary>Asks a member for its <see cref="StopLeases"/>. Needs feature level 0.8.0.</summary>
+/// <summary>Asks a member for its <see cref="StopLeases"/>.</summary>
 /// <param name="Lease">To grant, renew or release first; null: the request changes nothing.</param>
 internal sealed record StopLeaseRequest(StopLease? Lease) : IWireMessage;
 

@@ -23,16 +23,11 @@ internal abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides 
     /// <summary>Null: its client does not trace it.</summary>
     public TraceParent? Trace { get; init; }
 
-    /// <summary>The client reads coded failures. Needs feature level 0.6.0.</summary>
-    public bool WantsCodes { get; init; }
-
-    /// <summary>
-    /// For gets, listings and queries. Anything but <see cref="StaleReads.Never"/> needs feature level 0.7.0.
-    /// </summary>
+    /// <summary>For gets, listings and queries.</summary>
     public StaleReads Stale { get; init; }
 
     /// <summary>
-    /// A node refuses the request unless it knows the bucket as linearizable. Needs feature level 0.12.0.
+    /// A node refuses the request unless it knows the bucket as linearizable.
     /// </summary>
     internal bool RequiresLinearizable { get; init; }
 
@@ -65,10 +60,10 @@ internal sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quoru
     /// <summary>The client can read <see cref="GetReply.Metadata"/>.</summary>
     public bool WantsMetadata { get; init; }
 
-    /// <summary>The reply has no values. Needs feature level 0.6.0.</summary>
+    /// <summary>The reply has no values.</summary>
     public bool IsContextOnly { get; init; }
 
-    /// <summary>The get reads an item on which the replicas of a query differ. Needs feature level 0.7.0.</summary>
+    /// <summary>The get reads an item on which the replicas of a query differ.</summary>
     internal bool IsQueried { get; init; }
 }
 
@@ -100,11 +95,8 @@ internal sealed record ListRequest(long Id, ListPlace Place, string Bucket, Read
 {
     public override string Operation => "list";
 
-    /// <summary>With no bucket: lists the keys of all buckets, some deleted ones too. Needs feature level 0.6.0.</summary>
+    /// <summary>With no bucket: lists the keys of all buckets, some deleted ones too.</summary>
     public bool SpansBuckets { get; init; }
-
-    /// <summary>The client can read keys with a sort key. Needs feature level 0.7.0.</summary>
-    public bool KnowsItems { get; init; }
 }
 
 /// <summary>What few puts ask for.</summary>
@@ -151,7 +143,7 @@ internal sealed record GetReply(long Id, ImmutableArray<ReadOnlyMemory<byte>> Va
     /// <summary>The values of data types, one of each kind: usually none, or the only value.</summary>
     public ImmutableArray<DataView> Data { get; init; } = [];
 
-    /// <summary>In the last reply, for the values of all replies. Null: not requested, or the node is older.</summary>
+    /// <summary>In the last reply, for the values of all replies. Null: not requested.</summary>
     public ReadMetadata? Metadata { get; init; }
 
     /// <summary>A majority of the primaries holds this state. Set only if the request asked for a settled read.</summary>
@@ -212,9 +204,6 @@ internal sealed record RequestFailed(long Id, FailureKind Kind, string Reason, i
 
     /// <summary>The quorum that failed was that of the read before a write.</summary>
     public bool IsBeforeWrite { get; init; }
-
-    /// <summary>The two properties above are encoded. Otherwise <see cref="LegacyTexts"/> recovers them.</summary>
-    public bool IsCoded { get; init; }
 
     /// <summary>The request was a write that had begun, and may have taken effect.</summary>
     public bool MayBeWritten => Kind == FailureKind.QuorumNotMet && !IsBeforeWrite;

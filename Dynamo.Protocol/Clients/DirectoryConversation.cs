@@ -11,12 +11,12 @@ namespace Dynamo.Protocol;
 /// <param name="KnownHash">The asker's state hash; while it is current, the answer is <see cref="DirectoryUnchanged"/>.</param>
 internal sealed record DirectoryRequest(ulong KnownHash) : IWireMessage
 {
-    /// <summary>Asks for all parts of the state. A node before 0.9.0 takes this for an outdated hash, and sends its usual parts.</summary>
+    /// <summary>Asks for all parts of the state.</summary>
     internal static readonly DirectoryRequest Whole = new(ulong.MaxValue);
 }
 
 /// <summary>
-/// Level 0.10.0. As <see cref="DirectoryRequest.Whole"/>, but the response waits until the node has saved the state that it
+/// As <see cref="DirectoryRequest.Whole"/>, but the response waits until the node has saved the state that it
 /// shows. A node that cannot save it sends <see cref="AdminRefused"/>.
 /// </summary>
 internal sealed record SavedDirectoryRequest : IWireMessage;

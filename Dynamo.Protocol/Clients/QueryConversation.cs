@@ -4,7 +4,7 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Protocol;
 
-/// <summary>The next items of a collection; answered by <see cref="QueryReply"/>. Needs feature level 0.7.0.</summary>
+/// <summary>The next items of a collection; answered by <see cref="QueryReply"/>.</summary>
 /// <param name="Key">Any item of the collection.</param>
 /// <param name="Max">The largest number of items in the reply.</param>
 internal sealed record QueryRequest(long Id, StorageKey Key, SortRange Range, int Max, QuorumOverrides Quorum, int TimeoutMs)

@@ -148,15 +148,13 @@ internal static class ReplyCodec
 
     private static void Write(ByteWriter to, RequestFailed failed)
     {
-        var kind = failed.IsCoded ? FailedWithCode : failed.Context.IsEmpty ? Failed : FailedCondition;
-        to.Byte(kind);
+        to.Byte(FailedWithCode);
         to.Count(failed.Id);
         to.Byte((byte)failed.Kind);
         to.Text(failed.Reason);
         to.Count(failed.Needed);
         to.Count(failed.Had);
-        if (kind != Failed) to.Bytes(failed.Context.Span);
-        if (kind != FailedWithCode) return;
+        to.Bytes(failed.Context.Span);
         to.Bool(failed.IsBeforeWrite);
         to.Bool(failed.Violation is not null);
         if (failed.Violation is not { } bad) return;
@@ -169,9 +167,9 @@ internal static class ReplyCodec
     {
         var failed = new RequestFailed(id, ReadKind(ref from), from.Text(), from.Int(), from.Int());
         if (kind != Failed) failed = failed with { Context = from.Bytes() };
-        return kind != FailedWithCode ? LegacyTexts.Decode(failed) : failed with
+        // A node of 0.14.0 sends no code for a failed adoption.
+        return kind != FailedWithCode ? failed : failed with
         {
-            IsCoded = true,
             IsBeforeWrite = from.Bool(),
             Violation = from.Bool() ? new(failed.Reason, OrNull(from.Text()), OrNull(from.Text()), from.Text()) : null,
         };

@@ -11,27 +11,26 @@ namespace Dynamo.Protocol;
 /// <summary>Encodes <see cref="ClientBatch"/>. Optional parts have their own kinds, so plain requests keep their format.</summary>
 internal static class RequestCodec
 {
-    // Asks for majorities. A node before 0.9.0 refuses the one request as invalid, and still reads its batch.
+    // This N asks for majorities.
     private const int MajorityN = 100;
 
-    // Beside MajorityN, asks for a settled read. A node of 0.9.0 ignores R there.
+    // Beside MajorityN, asks for a settled read.
     private const int SettlingR = 1;
 
-    private const byte Get = 1, Put = 2, Delete = 3, PutOnTerms = 4, List = 5, Traced = 6, GetContext = 7, ListAll = 8;
-    private const byte ListWithItems = 9, ListAllWithItems = 10, Query = 11, GetQueried = 12;
+    private const byte Get = 1, Put = 2, Delete = 3, PutOnTerms = 4, Traced = 6, GetContext = 7;
+    private const byte List = 9, ListAll = 10, Query = 11, GetQueried = 12;
 
-    // For linearizable buckets, and so only from feature level 0.11.0 on.
+    // For linearizable buckets.
     private const byte GetForwarded = 13;
 
-    // A prefix, after that of a trace. An older node would drop the whole batch, so it needs feature level 0.12.0.
+    // A prefix, after that of a trace.
     private const byte RequiresLinearizable = 14;
 
-    // A flag in the kind, and the two bits below it, which hold StaleReads.
+    // A flag in the kind, without which a node of 0.14.0 sends no error codes. The two bits below it hold StaleReads.
     private const byte WantsCodes = 0x80;
     private const int StaleShift = 5, KindMask = (1 << StaleShift) - 1;
 
-    // Keep-expiry travels in the TTL field: this value, plus 1 + TTL if there is one. Older nodes refuse that one
-    // request for its TTL, whereas an unknown flag would make them drop its whole batch.
+    // Keep-expiry travels in the TTL field: this value, plus 1 + TTL if there is one.
     private const long KeepExpiry = 1L << 62;
 
     // Likewise in the TTL field: content headers precede the context, inside its length.
@@ -75,12 +74,10 @@ internal static class RequestCodec
             trace.Write(to);
         }
         if (request.RequiresLinearizable) to.Byte(RequiresLinearizable);
-        var flags = (request.WantsCodes ? WantsCodes : 0) | ((int)request.Stale << StaleShift);
+        var flags = WantsCodes | ((int)request.Stale << StaleShift);
         if (request is ListRequest list)
         {
-            to.Byte((byte)(flags | (list.KnowsItems
-                ? list.SpansBuckets ? ListAllWithItems : ListWithItems
-                : list.SpansBuckets ? ListAll : List)));
+            to.Byte((byte)(flags | (list.SpansBuckets ? ListAll : List)));
             to.Count(list.Id);
             Write(to, list.Place);
             to.Text(list.Bucket);
@@ -105,7 +102,7 @@ internal static class RequestCodec
         to.Count(request.Id);
         to.Key(request.Key);
         to.Count(request.TimeoutMs);
-        // A forwarded get has a kind of its own, and older nodes ignore this byte in a get.
+        // A forwarded get has a kind of its own, so a get uses this byte for another flag.
         to.Bool(request is GetRequest get ? get.WantsMetadata : request.IsForwarded);
         Write(to, request.Quorum);
         if (request is QueryRequest query)
@@ -167,18 +164,16 @@ internal static class RequestCodec
 
     private static ClientRequest ReadRequest(ref ByteReader from, byte flagged)
     {
-        var (kind, wantsCodes, stale) = (flagged & KindMask, flagged >= WantsCodes, (StaleReads)((flagged & ~WantsCodes) >> StaleShift));
-        if (kind is < Get or Traced or > GetForwarded
-            || stale > (kind is Get or List or ListWithItems or Query or GetQueried ? StaleReads.Allowed : StaleReads.Never))
+        var (kind, stale) = (flagged & KindMask, (StaleReads)((flagged & ~WantsCodes) >> StaleShift));
+        if (kind is not ((>= Get and <= PutOnTerms) or GetContext or (>= List and <= GetForwarded))
+            || stale > (kind is Get or List or Query or GetQueried ? StaleReads.Allowed : StaleReads.Never))
             throw new MalformedBytesException($"unknown request kind {flagged}");
         var id = from.Count();
-        if (kind is List or ListAll or ListWithItems or ListAllWithItems)
+        if (kind is List or ListAll)
             return new ListRequest(
                 id, ReadPlace(ref from), from.Text(), from.Bytes(), from.Int(), ReadQuorum(ref from), from.Int())
             {
-                WantsCodes = wantsCodes,
-                SpansBuckets = kind is ListAll or ListAllWithItems,
-                KnowsItems = kind >= ListWithItems,
+                SpansBuckets = kind is ListAll,
                 Stale = stale,
             };
         var key = kind == Query ? ItemsCodec.ReadItem(ref from) : from.Key();
@@ -187,12 +182,11 @@ internal static class RequestCodec
         var quorum = ReadQuorum(ref from);
         if (kind == Query)
             return new QueryRequest(id, key, ItemsCodec.ReadRange(ref from), from.Int(), quorum, timeout)
-            { WantsCodes = wantsCodes, Stale = stale };
+            { Stale = stale };
         if (kind is Get or GetContext or GetQueried or GetForwarded)
             return new GetRequest(id, key, quorum, timeout, IsForwarded: kind == GetForwarded)
             {
                 WantsMetadata = forwarded,
-                WantsCodes = wantsCodes,
                 IsContextOnly = kind == GetContext,
                 IsQueried = kind == GetQueried,
                 Stale = stale,
@@ -202,7 +196,7 @@ internal static class RequestCodec
         var (isDelete, hasContent) = (kind == Delete, false);
         var terms = kind == PutOnTerms ? ReadTerms(ref from, out isDelete, out hasContent) : null;
         var value = isDelete || terms?.Operation is not null ? default : from.KeptBytes();
-        var put = new PutRequest(id, key, context, value, isDelete, writeId, quorum, timeout, forwarded, terms) { WantsCodes = wantsCodes };
+        var put = new PutRequest(id, key, context, value, isDelete, writeId, quorum, timeout, forwarded, terms);
         return hasContent ? SplitContextField(put) : put;
     }
 

@@ -99,12 +99,6 @@ internal static class FeedCodec
         to.Bool(m.IsFinal);
     }
 
-    public static void Write(ByteWriter to, SetFeed m)
-    {
-        to.Text(m.Bucket);
-        to.Count(m.RetentionMs);
-    }
-
     public static void Write(ByteWriter to, FeedsReport m) => to.List(m.Indexes, index =>
     {
         to.Text(index.Bucket);

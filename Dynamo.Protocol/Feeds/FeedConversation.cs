@@ -5,8 +5,6 @@ using Dynamo.Core.Storage;
 
 namespace Dynamo.Protocol;
 
-// All messages of this file need feature level 0.7.0 or later.
-
 /// <summary>A consumer's request to one member. Any other node relays it.</summary>
 internal abstract record FeedRequest(NodeId Member, string Bucket) : IWireMessage;
 
@@ -30,7 +28,7 @@ internal record FeedPoll(NodeId Member, string Bucket, ReadOnlyMemory<byte> Pref
     public int WaitMs { get; init; }
 }
 
-/// <summary>A poll for the rows of some token ranges only. Needs feature level 0.10.0.</summary>
+/// <summary>A poll for the rows of some token ranges only.</summary>
 internal sealed record SlicePoll : FeedPoll
 {
     public SlicePoll(FeedPoll poll, SliceSet slices)
@@ -40,7 +38,7 @@ internal sealed record SlicePoll : FeedPoll
 }
 
 /// <summary>
-/// Asks whether a cursor that seems to have expired is still valid. Needs feature level 0.8.0. Answered by a
+/// Asks whether a cursor that seems to have expired is still valid. Answered by a
 /// <see cref="FeedPolled"/> without rows, or by a final <see cref="FeedRefused"/> with the cause of the feed's end.
 /// </summary>
 /// <param name="From">Null: the cursor has no position at this member.</param>
@@ -66,10 +64,6 @@ internal sealed record FeedStates(ImmutableArray<FeedState> States) : IWireMessa
 
 /// <param name="IsFinal">The request is invalid in this cluster, so no other member would serve it.</param>
 internal sealed record FeedRefused(string Reason, bool IsFinal = false) : IWireMessage;
-
-/// <summary>An operator turns a feed on or off; answered by <see cref="BucketSet"/>.</summary>
-/// <param name="RetentionMs">0: off.</param>
-internal sealed record SetFeed(string Bucket, long RetentionMs) : IWireMessage;
 
 /// <summary>Asks a node for the state of its feed indexes.</summary>
 internal sealed record FeedsRequest : IWireMessage

@@ -12,14 +12,6 @@ internal static class LinkAdminCodec
 
     public static LinkOrder ReadLink(ref ByteReader from) => new(LinkStateCodec.ReadAddress(ref from));
 
-    public static void Write(ByteWriter to, ScopeOrder m)
-    {
-        to.Text(m.Bucket);
-        to.List(m.Names, to.Text);
-    }
-
-    public static ScopeOrder ReadScope(ref ByteReader from) => new(from.Text(), from.Texts());
-
     public static void Write(ByteWriter to, ConfirmOrders m)
     {
         to.Text(m.Site);

@@ -12,8 +12,6 @@ internal sealed record LinkOrder(NodeAddress Address) : IWireMessage;
 
 internal sealed record UnlinkOrder(string Name) : IWireMessage;
 
-// The messages from here to ScopeOrder need feature level 0.7.0.
-
 /// <summary>Unlinks a data centre without a sync, and tells it so if it returns.</summary>
 internal sealed record GiveUpOrder(string Name) : IWireMessage;
 
@@ -31,23 +29,20 @@ internal sealed record ProofQuery(long AgeMs, NodeId? Excused) : IWireMessage
 {
     public const int MaxAgeMs = 1 << 29;
 
-    /// <summary>Unless 0, another <see cref="Placement.SettledId"/> and stray copies count as hints. Needs level 0.8.0.</summary>
+    /// <summary>Unless 0, another <see cref="Placement.SettledId"/> and stray copies count as hints.</summary>
     public uint Layout { get; init; }
 }
 
 internal sealed record SiteReportRequest : IWireMessage;
 
-/// <summary>A report with the state and with all members that 0.7.0 has added.</summary>
+/// <summary>A report with the state and with the site's marks.</summary>
 internal sealed record SiteReport(LinkReport Report) : IWireMessage;
 
-/// <summary>A member's request for a report with the pending proofs. Needs feature level 0.10.0.</summary>
+/// <summary>A member's request for a report with the pending proofs.</summary>
 internal sealed record ProofsRequest : IWireMessage;
 
 /// <summary>A report with <see cref="LinkProgress.ProvenAt"/> and <see cref="LinkProgress.Gathered"/>.</summary>
 internal sealed record ProofsReport(LinkReport Report) : IWireMessage;
-
-/// <param name="Names">The data centres of the bucket; empty: all.</param>
-internal sealed record ScopeOrder(string Bucket, ImmutableArray<string> Names) : IWireMessage;
 
 internal sealed record LinkReportRequest(bool WantsState) : IWireMessage;
 

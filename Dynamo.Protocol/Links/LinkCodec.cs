@@ -9,6 +9,9 @@ namespace Dynamo.Protocol;
 
 internal static class LinkCodec
 {
+    // A site of 0.14.0 refuses to write items unless its peers say this.
+    private const bool TakesItems = true;
+
     // Sums of a few such times do not overflow.
     private const long MaxTicks = long.MaxValue / 8;
 
@@ -101,7 +104,7 @@ internal static class LinkCodec
         to.List(facts.Lost, to.Text);
         to.Text(facts.Refusal);
         to.Text(facts.Obstacle);
-        to.Bool(facts.TakesItems);
+        to.Bool(TakesItems);
         to.List(facts.Feeds, entry =>
         {
             to.Text(entry.Bucket);
@@ -110,17 +113,23 @@ internal static class LinkCodec
         });
     }
 
-    public static SiteFacts ReadFacts(ref ByteReader from) => new(ReadSettings(ref from))
+    public static SiteFacts ReadFacts(ref ByteReader from)
     {
-        IsHeld = from.Bool(),
-        MayBeCopy = from.Bool(),
-        Seeding = from.Texts(),
-        Lost = from.Texts(),
-        Refusal = from.Text(),
-        Obstacle = from.Text(),
-        TakesItems = from.Bool(),
-        Feeds = from.List(3, static (ref entry) => (entry.Text(), new FeedSetting(entry.Count(), entry.Count()))),
-    };
+        var facts = new SiteFacts(ReadSettings(ref from))
+        {
+            IsHeld = from.Bool(),
+            MayBeCopy = from.Bool(),
+            Seeding = from.Texts(),
+            Lost = from.Texts(),
+            Refusal = from.Text(),
+            Obstacle = from.Text(),
+        };
+        _ = from.Bool();
+        return facts with
+        {
+            Feeds = from.List(3, static (ref entry) => (entry.Text(), new FeedSetting(entry.Count(), entry.Count()))),
+        };
+    }
 
     public static void Write(ByteWriter to, LinkSets m)
     {

@@ -30,7 +30,7 @@ internal record LinkHello(LinkState Links, bool IsInvitation = false) : IWireMes
 /// <param name="Sent">The recovery point of the responder's data centre in the sender's.</param>
 internal record LinkWelcome(LinkState Links, TimeSpan Now, long WallMs, RecoveryPoint? Sent) : IWireMessage;
 
-/// <summary>The heartbeat for a site at feature level 0.7.0; answered by <see cref="LineageWelcome"/>.</summary>
+/// <summary>The heartbeat; answered by <see cref="LineageWelcome"/>.</summary>
 /// <param name="Lineages">The marks of kind <see cref="MarkKind.Lineage"/>; empty if the links are.</param>
 internal sealed record LineageHello(LinkState Links, SiteState Lineages) : LinkHello(Links);
 
@@ -38,22 +38,20 @@ internal sealed record LineageHello(LinkState Links, SiteState Lineages) : LinkH
 internal sealed record LineageWelcome(LinkState Links, TimeSpan Now, long WallMs, RecoveryPoint? Sent, SiteState Lineages)
     : LinkWelcome(Links, Now, WallMs, Sent);
 
-/// <summary>Exchanges facts with a site of 0.7.0; answered by <see cref="SiteAnswer"/>. A node of 0.6.0 refuses it.</summary>
+/// <summary>Exchanges facts with a site; answered by <see cref="SiteAnswer"/>.</summary>
 /// <param name="DemandsProof">The receiver's recovery point in the sender's site is to wait for a new proof.</param>
 internal sealed record SiteQuery(SiteFacts Facts, bool DemandsProof) : IWireMessage;
 
 internal sealed record SiteAnswer(SiteFacts Facts) : IWireMessage;
 
 /// <summary>
-/// Shows a <see cref="SiteSerial"/>. The one result says whether the receiver accepts the sender's store. Below feature
-/// level 0.8.0 there is no result, and a node of 0.7.0 refuses the message.
+/// Shows a <see cref="SiteSerial"/>. The one result says whether the receiver accepts the sender's store.
 /// </summary>
 /// <param name="Pair">See <see cref="LinkState.PairOf"/>.</param>
 internal sealed record SerialQuery(ulong Pair, long Number, long Floor) : IWireMessage;
 
 /// <summary>
-/// Asks whether the receiver has the same <see cref="SharedRegisters"/>. Below feature level 0.9.0 there is no result, and a
-/// node of 0.8.0 refuses the message.
+/// Asks whether the receiver has the same <see cref="SharedRegisters"/>.
 /// </summary>
 internal sealed record RegistersQuery(ulong Hash) : IWireMessage;
 

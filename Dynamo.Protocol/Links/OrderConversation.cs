@@ -2,12 +2,12 @@ using Dynamo.Core.Membership;
 
 namespace Dynamo.Protocol;
 
-/// <summary>Asks a member for a <see cref="LinkReport"/> with the links in its store. Needs feature level 0.8.0.</summary>
+/// <summary>Asks a member for a <see cref="LinkReport"/> with the links in its store.</summary>
 internal sealed record SavedLinksRequest : IWireMessage;
 
 /// <summary>
 /// Asks for the links that a site has saved, and is refused unless enough of its members have saved the same orders. An
-/// administrator sends it from feature level 0.8.0 on, and its contact relays it across a link.
+/// administrator sends it, and its contact relays it across a link.
 /// </summary>
 /// <param name="NeedsAll">False: <see cref="Core.Links.OrderRules.Quorum"/> suffices.</param>
 internal sealed record ConfirmOrders(string Site, bool NeedsAll) : IWireMessage;

@@ -24,10 +24,6 @@ internal static class GossipCodec
     public static GossipSyn ReadSyn(ref ByteReader from) => new(
         ReadOrigin(ref from), from.Fixed64(), ReadSuspicions(ref from), ReadSettings(ref from), (long)from.Fixed64());
 
-    /// <summary>The format of 0.1.0, which is read only to log why its sender is refused.</summary>
-    public static GossipSyn ReadUnsealedSyn(ref ByteReader from) => new(
-        new Origin(from.Text(), from.Node(), from.Count(), NodeProtocol.Unsealed, Seal: 0), from.Fixed64(), ReadSuspicions(ref from), []);
-
     public static void Write(ByteWriter to, GossipAck m)
     {
         Write(to, m.From);

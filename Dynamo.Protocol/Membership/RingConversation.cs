@@ -12,7 +12,7 @@ internal sealed record ReachRequest(NodeId Node, NodeAddress At, int TimeoutMs) 
 
 internal sealed record ReachReport(bool IsReached) : IWireMessage;
 
-/// <summary>Asks a node why it does not gossip with a peer. Needs feature level 0.6.0.</summary>
+/// <summary>Asks a node why it does not gossip with a peer.</summary>
 internal sealed record RefusalQuery(NodeId Node, NodeAddress At) : IWireMessage;
 
 /// <param name="Reason">Empty: neither refuses the other.</param>
@@ -31,10 +31,10 @@ internal sealed record ClearChanges : IWireMessage
 /// <summary>Commits the plan of the staged changes. Refused when the node's own state leads to another plan.</summary>
 internal sealed record CommitPlan(long BaseEpoch, ulong PlanId) : IWireMessage;
 
-/// <summary>As <see cref="CommitPlan"/>, but the plan waits for members that are down. Needs feature level 0.8.0.</summary>
+/// <summary>As <see cref="CommitPlan"/>, but the plan waits for members that are down.</summary>
 internal sealed record CommitWhenPossible(CommitPlan Plan) : IWireMessage;
 
-/// <summary>Stages a doubling of the partition count. Needs feature level 0.8.0.</summary>
+/// <summary>Stages a doubling of the partition count.</summary>
 internal sealed record StageSplit : IWireMessage
 {
     public static readonly StageSplit Instance = new();

@@ -21,13 +21,13 @@ internal sealed record TreeHashes(ImmutableArray<ulong> Hashes) : IWireMessage;
 /// <summary>Asks for the keys of some leaves.</summary>
 internal sealed record LeafKeys(int Partition, ImmutableArray<int> Leaves) : IWireMessage
 {
-    /// <summary>The <see cref="KeyDigests.CutAt"/> of the page before. Needs feature level 0.7.0.</summary>
+    /// <summary>The <see cref="KeyDigests.CutAt"/> of the page before.</summary>
     public StorageKey? After { get; init; }
 }
 
 /// <summary>
 /// One of the three requests above, from a ring that no longer has the configured number of partitions. Without this
-/// number, a peer that has not heard of the split would answer for other tokens. Needs feature level 0.8.0.
+/// number, a peer that has not heard of the split would answer for other tokens.
 /// </summary>
 internal sealed record SplitTreeRequest(int Partitions, IWireMessage Request) : IWireMessage;
 
@@ -36,7 +36,7 @@ internal readonly record struct KeyDigest(StorageKey Key, ulong Digest);
 /// <param name="Leaves">How many of the leaves that were asked for, from the first, these keys are of: as many as fit the message.</param>
 internal sealed record KeyDigests(ImmutableArray<KeyDigest> Keys, int Leaves) : IWireMessage
 {
-    /// <summary>The last key, if not even the first leaf fits. Needs feature level 0.7.0.</summary>
+    /// <summary>The last key, if not even the first leaf fits.</summary>
     public StorageKey? CutAt { get; init; }
 }
 

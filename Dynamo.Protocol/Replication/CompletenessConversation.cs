@@ -5,7 +5,7 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Protocol;
 
-/// <summary>Asks a node where its store may lack writes. Needs feature level 0.7.0, as all messages of this file do.</summary>
+/// <summary>Asks a node where its store may lack writes.</summary>
 internal sealed record GapsRequest : IWireMessage
 {
     public static readonly GapsRequest Instance = new();

@@ -7,7 +7,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Protocol;
 
 /// <summary>
-/// Asks a replica for the next items of a query. Needs feature level 0.7.0, as all messages of this file do.
+/// Asks a replica for the next items of a query.
 /// </summary>
 /// <param name="Item">Any item of the collection.</param>
 /// <param name="Max">The page ends after this many live items.</param>
@@ -26,14 +26,6 @@ internal interface IReplicaPage : IWireMessage
 }
 
 internal sealed record ItemsPage(ReplicaItems Items, bool RefusesWrites) : IReplicaPage;
-
-/// <summary>Asks a node whether its store has any item.</summary>
-internal sealed record ItemsHeldQuery : IWireMessage
-{
-    public static readonly ItemsHeldQuery Instance = new();
-}
-
-internal sealed record ItemsHeld(bool HasItems) : IWireMessage;
 
 internal static class ItemsCodec
 {

@@ -197,7 +197,7 @@ internal static class ReplicaCodec
         to.Count(answers.Kept.Length);
         foreach (var kept in answers.Kept)
         {
-            // 0.5.0 would restamp such a put even after its reply, but ignores an item beyond the batch.
+            // A covered put is marked by an item beyond the batch.
             to.Count(kept.Item + (kept.IsCovered ? answers.Outcomes.Length : 0));
             to.Fixed64((ulong)kept.StampMs);
         }

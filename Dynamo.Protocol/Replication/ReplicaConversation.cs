@@ -10,7 +10,7 @@ namespace Dynamo.Protocol;
 /// <param name="DigestOnly">Answer with the set's digest.</param>
 internal sealed record ReadItem(StorageKey Key, NodeId? HintFor, bool DigestOnly)
 {
-    /// <summary>The siblings of the set may come with empty values. Needs feature level 0.6.0.</summary>
+    /// <summary>The siblings of the set may come with empty values.</summary>
     public bool OmitsValues { get; init; }
 
     /// <inheritdoc cref="ClientRequest.Trace"/>
@@ -29,7 +29,7 @@ internal readonly record struct ReadAnswer(VersionSet? Set, ulong Digest, bool I
 
 internal sealed record ReadAnswers(ImmutableArray<ReadAnswer> Answers) : IWireMessage
 {
-    /// <summary>The replica refuses writes, and so may lack recent ones for a long time. Needs feature level 0.7.0.</summary>
+    /// <summary>The replica refuses writes, and so may lack recent ones for a long time.</summary>
     public bool RefusesWrites { get; init; }
 }
 
@@ -82,7 +82,7 @@ internal sealed record WriteAnswers(ImmutableArray<WriteOutcome> Outcomes, Immut
     {
     }
 
-    /// <summary>The replica may lack earlier writes of the batch's last-write-wins keys. Needs feature level 0.8.0.</summary>
+    /// <summary>The replica may lack earlier writes of the batch's last-write-wins keys.</summary>
     internal bool IsIncomplete { get; init; }
 
     /// <summary>The write that was kept in the item's place; null: the item was taken, or refused.</summary>
@@ -104,7 +104,7 @@ internal sealed record KeysRequest(Token First, Token Last, StorageKey? After, s
     /// <inheritdoc cref="ListRequest.SpansBuckets"/>
     public bool SpansBuckets { get; init; }
 
-    /// <summary>An incomplete replica lists the keys that it has. Needs feature level 0.7.0.</summary>
+    /// <summary>An incomplete replica lists the keys that it has.</summary>
     public bool AllowsStale { get; init; }
 }
 
@@ -117,7 +117,7 @@ internal sealed record KeysPage(ReplicaPage Page) : IReplicaPage
 /// <summary>Asks one node for the state of some keys.</summary>
 internal sealed record KeyStatesRequest(ImmutableArray<StorageKey> Keys) : IWireMessage
 {
-    /// <summary>Set by a reaper that does not ask every member. Needs feature level 0.8.0.</summary>
+    /// <summary>Set by a reaper that does not ask every member.</summary>
     internal Core.Tombstones.VouchBasis? Basis { get; init; }
 }
 

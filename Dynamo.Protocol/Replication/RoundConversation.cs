@@ -9,8 +9,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Protocol;
 
 /// <summary>
-/// Steps of rounds for one replica: only reads, or no reads. Answered by <see cref="Votes"/>, in the same order. Needs
-/// feature level 0.11.0.
+/// Steps of rounds for one replica: only reads, or no reads. Answered by <see cref="Votes"/>, in the same order.
 /// </summary>
 internal sealed record StepBatch(ImmutableArray<StepRequest> Steps) : StoreRequest
 {
@@ -28,7 +27,7 @@ internal sealed record Votes(ImmutableArray<Vote> All) : IWireMessage
 
 /// <summary>
 /// Asks a coordinator for <see cref="RegisterOperation.Adopt"/>. Answered by a <see cref="GetReply"/> without values, or by
-/// a failed condition. Needs feature level 0.11.0. Between processes it is a message of its own, which the role of a client
+/// a failed condition. Between processes it is a message of its own, which the role of a client
 /// may not send: its set is not sealed.
 /// </summary>
 internal sealed record AdoptRequest(long Id, StorageKey Key, VersionSet Set, int TimeoutMs, bool IsForwarded = false)
@@ -39,7 +38,7 @@ internal sealed record AdoptRequest(long Id, StorageKey Key, VersionSet Set, int
 
 internal static class RoundCodec
 {
-    // In the place of the higher ballot, which an abstention lacks. A node of 0.11.0 would refuse a new kind of vote.
+    // In the place of the higher ballot, which an abstention lacks.
     private const long FullMark = 1;
 
     public static void Write(ByteWriter to, StepBatch batch) => to.List(batch.Steps, step =>

@@ -32,13 +32,10 @@ internal static class CodecRegistry
         Form.Of<CommitNoted>("R15.1", (to, m) => to.Count(m.Commit), (ref from) => new(from.Count())),
         Form.Of<ItemsRequest>("R16.1", ItemsCodec.Write, ItemsCodec.ReadRequest),
         Form.Of<ItemsPage>("R17.1", ItemsCodec.Write, ItemsCodec.ReadPage),
-        Form.Empty("R18.1", ItemsHeldQuery.Instance),
-        Form.Of<ItemsHeld>("R19.1", (to, m) => to.Bool(m.HasItems), (ref from) => new(from.Bool())),
         Form.Of<StoreRequest>("R20.1", StampCodec.Write, StampCodec.Read),
         Form.Of<StepBatch>("R21.1", RoundCodec.Write, RoundCodec.ReadSteps),
         Form.Of<Votes>("R22.1", RoundCodec.Write, RoundCodec.ReadVotes),
         Form.Of<Heartbeat>("G1.2", GossipCodec.Write, GossipCodec.ReadHeartbeat),
-        Form.OnlyRead<GossipSyn>("G2.1", GossipCodec.ReadUnsealedSyn),
         Form.Of<GossipSyn>("G2.2", GossipCodec.Write, GossipCodec.ReadSyn),
         Form.Of<GossipAck>("G3.2", GossipCodec.Write, GossipCodec.ReadAck),
         Form.Of<GossipMarks>("G4.2", GossipCodec.Write, GossipCodec.ReadMarks),
@@ -68,7 +65,6 @@ internal static class CodecRegistry
         Form.Of<KeyReport>("A4.1", AdminCodec.Write, AdminCodec.ReadReport),
         Form.Of<ScanRequest>("A5.1", AdminCodec.Write, AdminCodec.ReadScan),
         Form.Of<ScanPage>("A6.1", AdminCodec.Write, AdminCodec.ReadPage),
-        Form.Of<SetBucket>("A7.1", AdminCodec.Write, AdminCodec.ReadSetBucket),
         Form.Of<BucketSet>("A8.1", AdminCodec.Write, AdminCodec.ReadBucketSet),
         Form.Of<AdminRefused>("A9.1", AdminCodec.Write, AdminCodec.ReadRefused),
         Form.Of<Introduce>("M1.1", RingCodec.Write, RingCodec.ReadIntroduce),
@@ -99,8 +95,6 @@ internal static class CodecRegistry
         Form.Of<HintKeys>("A19.1", HintCodec.Write, HintCodec.ReadKeys),
         Form.Empty("A20.1", AcceptLosses.Instance),
         Form.Of<LossesAccepted>("A21.1", BackupCodec.Write, BackupCodec.ReadLossesAccepted),
-        Form.Of<SetStaleReads>("A22.1", AdminCodec.Write, AdminCodec.ReadSetStaleReads),
-        Form.Of<PatchWholeBucket>("A26.1", BucketCodec.Write, BucketCodec.ReadWholePatch),
         Form.Of<PatchBucket>("A42.1", BucketCodec.Write, BucketCodec.ReadPatch),
         Form.Of<BucketStatesRequest>("A27.1", (to, m) => to.List(m.Buckets, to.Text), (ref from) => new(from.Texts())),
         Form.Of<BucketStates>("A28.1", BucketCodec.Write, BucketCodec.ReadStates),
@@ -109,7 +103,7 @@ internal static class CodecRegistry
         Form.Of<HeldKeys>("A48.1", LinearizableCodec.Write, LinearizableCodec.ReadKeys),
         Form.Of<AdoptRequest>("A49.1", RoundCodec.Write, RoundCodec.ReadAdopt),
         Form.Of<ChangeGrants>("A70.1", AccessCodec.Write, AccessCodec.ReadChange),
-        Form.Of<EnforcementQuery>("A71.1", (to, m) => to.Bool(m.Saves), (ref from) => new(from.Bool())),
+        Form.Of<EnforcementQuery>("A71.1", (to, _) => to.Bool(false), AccessCodec.ReadQuery),
         Form.Of<Enforcement>("A72.1", AccessCodec.Write, (ref from) => new(from.Fixed64(), from.Texts())),
         Form.Of<AuditNote>("A73.1", AccessCodec.Write, (ref from) => new(from.Text(), from.Text(), from.Texts())),
         Form.Empty("A74.1", new Acknowledged()),
@@ -122,9 +116,7 @@ internal static class CodecRegistry
         Form.Of<ForcedDiscard>("A43.1", SetAsideCodec.Write, (ref from) => new(from.Text(), from.MaybeKey())),
         Form.Of<SetAsideQuery>("A44.1", SetAsideCodec.Write, (ref from) => new(from.Text(), from.MaybeKey())),
         Form.Of<SetAsideCounts>("A45.1", SetAsideCodec.Write, SetAsideCodec.ReadCounts),
-        Form.Of<TakeSnapshot>("B1.1", BackupCodec.Write, BackupCodec.ReadTake),
-        Form.Of<TakeLinearizableSnapshot>(
-            "B13.1", (to, m) => BackupCodec.Write(to, m.Take), (ref from) => new(BackupCodec.ReadTake(ref from))),
+        Form.Of<TakeSnapshot>("B13.1", BackupCodec.Write, BackupCodec.ReadTake),
         Form.Of<SnapshotQuery>("B2.1", BackupCodec.Write, BackupCodec.ReadQuery),
         Form.Of<SnapshotState>("B3.1", BackupCodec.Write, BackupCodec.ReadState),
         Form.Of<SnapshotRecordsRequest>("B4.1", BackupCodec.Write, BackupCodec.ReadRecordsRequest),
@@ -162,7 +154,6 @@ internal static class CodecRegistry
             "K61.1", (to, m) => SharedRegisters.Write(to, m.Registers), (ref from) => new(SharedRegisters.Read(ref from))),
         Form.Of<LinkOrder>("M10.1", LinkAdminCodec.Write, LinkAdminCodec.ReadLink),
         Form.Of<UnlinkOrder>("M11.1", (to, m) => to.Text(m.Name), (ref from) => new(from.Text())),
-        Form.Of<ScopeOrder>("M12.1", LinkAdminCodec.Write, LinkAdminCodec.ReadScope),
         Form.Of<LinkReportRequest>("M13.1", (to, m) => to.Bool(m.WantsState), (ref from) => new(from.Bool())),
         Form.Of<LinkReport>("M14.1", LinkAdminCodec.Write, LinkAdminCodec.ReadReport),
         Form.Of<GiveUpOrder>("M15.1", (to, m) => to.Text(m.Name), (ref from) => new(from.Text())),
@@ -185,7 +176,6 @@ internal static class CodecRegistry
         Form.Of<FeedStates>("C8.1", FeedCodec.Write, FeedCodec.ReadStates),
         Form.Of<FeedRefused>("C9.1", FeedCodec.Write, (ref from) => new(from.Text(), from.Bool())),
         Form.Of<FeedRenewal>("C10.1", FeedCodec.Write, FeedCodec.ReadRenewal),
-        Form.Of<SetFeed>("A23.1", FeedCodec.Write, (ref from) => new(from.Text(), from.Count())),
         Form.Empty("A24.1", FeedsRequest.Instance),
         Form.Of<FeedsReport>("A25.1", FeedCodec.Write, FeedCodec.ReadReport),
         Form.Empty("A60.1", FollowersRequest.Instance),
@@ -198,8 +188,7 @@ internal static class CodecRegistry
         Form.Of<SlicesReport>("A81.1", SliceCodec.Write, SliceCodec.ReadReport),
     ];
 
-    /// <summary>The form in which a type is written: the last row of several.</summary>
-    public static readonly FrozenDictionary<Type, Form> ByType = All.GroupBy(form => form.Type).ToFrozenDictionary(forms => forms.Key, forms => forms.Last());
+    public static readonly FrozenDictionary<Type, Form> ByType = All.ToFrozenDictionary(form => form.Type);
 
     public static readonly FrozenDictionary<string, Form> ByManifest = All.ToFrozenDictionary(form => form.Manifest);
 }
@@ -218,10 +207,6 @@ internal sealed class Form
 
     public static Form Of<T>(string manifest, Action<ByteWriter, T> write, ItemReader<T> read)
         where T : class, IWireMessage => new(manifest, typeof(T), (to, message) => write(to, (T)message), (ref from) => read(ref from));
-
-    /// <summary>A form that is read and not written: a former one, or that of the next version. The row with the written form follows.</summary>
-    public static Form OnlyRead<T>(string manifest, ItemReader<T> read)
-        where T : class, IWireMessage => Of<T>(manifest, (_, _) => throw new NotSupportedException($"{manifest} is not written"), read);
 
     /// <summary>A message without content: its manifest says all.</summary>
     public static Form Empty<T>(string manifest, T message)

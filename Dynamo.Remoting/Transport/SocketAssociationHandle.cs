@@ -178,7 +178,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnec
 
     private void Deliver(ReadOnlySpan<byte> payload, ByteString? kept)
     {
-        // Older nodes send an empty frame to offer their connection for writing. They do not depend on its use.
+        // An empty frame carries no message.
         if (payload.IsEmpty) return;
         if (!_isAccepted) _isAccepted = true;
         ByteString? refusal = null;

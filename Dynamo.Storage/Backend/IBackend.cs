@@ -112,7 +112,7 @@ internal interface IBackend : IRowReader
     /// <returns>Why such bytes may remain; null: none do.</returns>
     string? Scrub(long spareBytes) => null;
 
-    /// <summary>From now on, large records may be kept in files of their own, which 0.8.0 cannot maintain.</summary>
+    /// <summary>From now on, large records may be kept in files of their own.</summary>
     void EnableBlobFiles()
     {
     }

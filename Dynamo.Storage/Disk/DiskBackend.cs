@@ -27,7 +27,6 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     private bool _hasCopyMark = options.IsCopy;
     private bool _isInspected = true;
     private int _markedFormat;
-    private volatile bool _mayUseBlobs;
     private long _lastWritten;
     private volatile string[] _warnings = [];
 
@@ -156,9 +155,6 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         return _closing.IsCancellationRequested ? "the store was closed" : use.Backend.Scrub(spareBytes);
     }
 
-    // Takes effect with the next write, which can report a failure of the disk.
-    public void EnableBlobFiles() => _mayUseBlobs = options.Engine == "rocksdb";
-
     public BlobGarbage CheckGarbage(long replacedBytes, long spareBytes) =>
         _backend?.CheckGarbage(replacedBytes, spareBytes) ?? default;
 
@@ -228,7 +224,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
 
     private void RaiseFormat(IBackend backend, RowBatch batch)
     {
-        var needed = _mayUseBlobs ? FormatMarker.Blobs
+        var needed = options.Engine == "rocksdb" ? FormatMarker.Blobs
             : batch.NeedsExtendedFormat ? FormatMarker.Extended : FormatMarker.Current;
         if (needed <= _markedFormat) return;
         _markedFormat = FormatMarker.Raise(folder.At(FormatMarker.FileName), needed);

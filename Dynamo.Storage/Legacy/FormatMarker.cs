@@ -16,7 +16,7 @@ internal static class FormatMarker
     /// <summary>The current format, from its first item or feed on.</summary>
     public const int Extended = 6;
 
-    /// <summary>A RocksDB store that may have blob files, from feature level 0.9.0 on.</summary>
+    /// <summary>A RocksDB store that may have blob files.</summary>
     public const int Blobs = 7;
 
     /// <returns>Null: the file is missing, or an older release crashed while creating it.</returns>

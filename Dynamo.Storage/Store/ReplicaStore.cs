@@ -63,7 +63,7 @@ internal class ReplicaStore : IStorageEngine
 
     public long SetAside => _writer.State.SetAside;
 
-    public bool HasItems => _writer.State.Items > 0;
+    internal bool HasItems => _writer.State.Items > 0;
 
     public IWriteJournal Journal { get; }
 
@@ -236,11 +236,6 @@ internal class ReplicaStore : IStorageEngine
         var isClosed = false;
         await Exclusively(open => isClosed = open.TryCloseGap(first, last, generation));
         return isClosed;
-    }
-
-    public void UseFeatureLevel(FeatureLevel level)
-    {
-        if (level >= FeatureLevel.V090) _backend.EnableBlobFiles();
     }
 
     public Task CompactAsync() => _options.IsDurable ? _compactor.ScrubAsync() : Task.CompletedTask;

@@ -23,7 +23,7 @@ internal sealed record StoreState(StoreOwner Owner)
 
     public StoreId Id { get; set; }
 
-    /// <summary>See <see cref="MintingStore.FormerIds"/>. In a row of its own, which 0.6.0 neither writes nor reads.</summary>
+    /// <summary>See <see cref="MintingStore.FormerIds"/>. In a row of its own.</summary>
     public ImmutableArray<StoreId> FormerIds { get; set; } = [];
 
     /// <summary>The store was shut down cleanly, so no other node knows a dot of it that it lacks.</summary>
@@ -45,7 +45,7 @@ internal sealed record StoreState(StoreOwner Owner)
     /// <summary>The part of <see cref="FreedBytes"/> that full compactions have returned to the disk.</summary>
     public long CompactedBytes { get; set; }
 
-    /// <summary>Bytes of large records that were overwritten or deleted. In a row that 0.9.0 ignores.</summary>
+    /// <summary>Bytes of large records that were overwritten or deleted. In a row of its own.</summary>
     public long ReplacedBytes { get; set; }
 
     /// <summary>The part of <see cref="ReplacedBytes"/> that compactions of all records have met. In the same row.</summary>
@@ -54,7 +54,7 @@ internal sealed record StoreState(StoreOwner Owner)
     /// <summary>The number of hints for each owner.</summary>
     public ImmutableSortedDictionary<NodeId, long> Hints { get; set; } = ImmutableSortedDictionary<NodeId, long>.Empty;
 
-    /// <summary>In a row of its own, which 0.5.0 neither writes nor reads.</summary>
+    /// <summary>In a row of its own.</summary>
     public StoreGaps Gaps { get; set; } = StoreGaps.OfNewStore;
 
     /// <summary>The store last ran without a sync per commit. In a row of its own too.</summary>

@@ -14,8 +14,6 @@ public sealed class LineageTests
     [Theory]
     [InlineData(true, FeatureLevel.V090, 7, FeatureLevel.V090, "7")]
     [InlineData(true, FeatureLevel.V090, 5, FeatureLevel.V090, "7 5")]
-    [InlineData(true, FeatureLevel.V080, 7, FeatureLevel.V090, "7 0")]
-    [InlineData(true, FeatureLevel.V080, 5, FeatureLevel.V080, "0")]
     [InlineData(false, FeatureLevel.V080, 5, FeatureLevel.V090, "7")]
     [InlineData(true, null, 0, FeatureLevel.V090, "7")] // A lone founder has dropped its header.
     internal void Merges_and_upgrades_are_recorded(bool hadRing, FeatureLevel? from, long id, FeatureLevel to, string owned)

@@ -12,12 +12,10 @@ namespace Dynamo.Backup.Tests;
 [Trait("Level", "Gate")]
 public sealed class NightlyTests
 {
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_later_backup_stores_the_changes_and_brings_back_no_reaped_key(bool holdsLevel)
+    [Fact]
+    public async Task A_later_backup_stores_the_changes_and_brings_back_no_reaped_key()
     {
-        await using var site = await Site.StartAsync(isAtOldestLevel: holdsLevel);
+        await using var site = await Site.StartAsync();
         await FillAsync(site);
         var first = await site.BackUpAsync();
         var reaped = new RecordKey(StorageKey.Of("k1"));
@@ -27,7 +25,7 @@ public sealed class NightlyTests
 
         var second = (await site.BackUpAsync()).Backup;
         var added = second.Parts.ExceptBy(first.Backup.Parts.Select(part => part.Hash), part => part.Hash).Sum(part => part.Records);
-        Assert.Equal((holdsLevel ? 1 : 3, 199, !holdsLevel), (second.Form, second.Records, added == 3));
+        Assert.Equal((3, 199, 3), (second.Form, second.Records, added));
         Assert.Equal(0, (await site.BackUpAsync()).NewParts);
         await new OldBackups(site.Target, default).RemoveAsync(second.Cluster, keep: 1);
 

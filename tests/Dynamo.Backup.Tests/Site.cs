@@ -37,20 +37,13 @@ internal sealed class Site : IAsyncDisposable
 
     public NodeAddress Contact => Cluster.AddressOf(Given.N1);
 
-    /// <remarks>The oldest feature level is for a single node.</remarks>
-    public static async Task<Site> StartAsync(int nodes = 1, string hocon = "", bool isAtOldestLevel = false)
+    public static async Task<Site> StartAsync(int nodes = 1, string hocon = "")
     {
         var site = new Site(await TestCluster.StartAsync(nodes, new TestClusterOptions
         {
-            Hocon = $"dynamo {{ ring.partitions = 8, anti-entropy.interval = 60s }}\n{hocon}"
-                + (isAtOldestLevel ? "\ndynamo.cluster.hold-feature-level = on" : ""),
+            Hocon = $"dynamo {{ ring.partitions = 8, anti-entropy.interval = 60s }}\n{hocon}",
             // Test clusters number their stores alike, and a store takes another's dots under its own id for a rollback.
-            Disk = (node, _) =>
-            {
-                var engine = new MemoryEngine(new StoreId(Interlocked.Increment(ref _lastStore)));
-                if (isAtOldestLevel) OldFounding.SaveAsync(engine, [node], partitions: 8, replicas: 1).GetAwaiter().GetResult();
-                return new HeldEngine(engine);
-            },
+            Disk = (_, _) => new HeldEngine(new MemoryEngine(new StoreId(Interlocked.Increment(ref _lastStore)))),
         }));
         foreach (var store in site.Cluster.Nodes.Select(site.Store))
             await store.CloseGapAsync(KeyRange.All.First, KeyRange.All.Last, store.Gaps.Generation);

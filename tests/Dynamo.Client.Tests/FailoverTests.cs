@@ -126,7 +126,7 @@ public sealed class FailoverTests(Peers peers) : ClientTest(peers)
 
     [Theory]
     [InlineData(FailureKind.ConditionFailed, "the key has a value", "the key has a value")]
-    [InlineData(FailureKind.QuorumNotMet, $"{LegacyTexts.NotChecked}: 1 of the 2 needed answered", "the condition could not be checked: 1 of the 2 needed answered")]
+    [InlineData(FailureKind.QuorumNotMet, $"{UnwrittenTexts.NotChecked}: 1 of the 2 needed answered", "the condition could not be checked: 1 of the 2 needed answered")]
     internal async Task When_a_resent_conditional_put_is_refused_the_first_copy_may_have_been_carried_out(FailureKind kind, string reason, string shown)
     {
         await using var dynamo = await ConnectAsync(o => o with { AttemptTimeout = TimeSpan.FromMilliseconds(100), ResendsPuts = true });
@@ -192,7 +192,8 @@ public sealed class FailoverTests(Peers peers) : ClientTest(peers)
     private PutRequest Refuse(NodeId node, FailureKind kind, string reason)
     {
         var put = Expect(node);
-        Reply(node, LegacyTexts.Decode(new RequestFailed(put.Id, kind, reason)));
+        var isBeforeWrite = reason.Contains(UnwrittenTexts.NothingWritten, StringComparison.Ordinal);
+        Reply(node, new RequestFailed(put.Id, kind, reason) { IsBeforeWrite = isBeforeWrite });
         return put;
     }
 

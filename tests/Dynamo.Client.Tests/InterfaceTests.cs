@@ -80,6 +80,22 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task An_update_never_renames_the_field_of_an_index()
+    {
+        await node.Cluster.DeclareIndexAsync("pascal", "city", new("City"));
+        await node.Client.OverwriteAsync(new("u1", "pascal"), """{"City":"Oslo"}"""u8.ToArray());
+        await node.Client.DeclaredIndex("pascal", "city").FindPageAsync(Oslo);
+        var renaming = node.Client.Bucket("pascal", DynamoCodec.Document<User>());
+        var keeping = node.Client.Bucket("pascal", DynamoCodec.Document<User>(Codecs.DeclaredNames.Options));
+
+        var refusal = await Assert.ThrowsAsync<NotSupportedException>(() => renaming.UpdateAsync("u1", user => user!));
+        await keeping.UpdateAsync("u1", user => user!);
+
+        Assert.Contains("would rename the field City to city", refusal.Message, StringComparison.Ordinal);
+        Assert.Single((await node.Client.DeclaredIndex("pascal", "city").FindPageAsync(Oslo)).Items);
+    }
+
+    [Fact]
     public async Task The_try_twins_of_a_typed_bucket_return_a_failed_condition()
     {
         var items = node.Client.Bucket("twins", DynamoCodec.Text).Collection("k");

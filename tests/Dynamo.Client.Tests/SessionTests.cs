@@ -160,7 +160,7 @@ public sealed class SessionTests(Peers peers) : ClientTest(peers)
 
     private static byte[] Token(CausalContext seen)
     {
-        using var contexts = new ContextToken("secret"u8);
+        var contexts = new ContextToken("secret"u8);
         return contexts.Seal(seen, StorageKey.Of("cart"));
     }
 

@@ -125,7 +125,7 @@ public sealed partial class TypedCallsTests
 
     private static DynamoContext ContextOf(DynamoKey key, int counter)
     {
-        using var contexts = new ContextToken("secret"u8);
+        var contexts = new ContextToken("secret"u8);
         var token = contexts.Seal(CausalContext.Of([Given.Dot(1, 1, (uint)counter)], []), key.ToStorageKey());
         return DynamoContext.Parse(ContextToken.ToText(token));
     }

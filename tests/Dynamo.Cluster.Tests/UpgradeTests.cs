@@ -118,7 +118,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         Directory.Delete(Path.Combine(_dynamo.Folder, ".dynamo", "data", "n5"), recursive: true);
         old = await _dynamo.RunAsync("--config", ConfigOf("n5"));
         Assert.Equal(3, old.Status);
-        Assert.Contains($"feature level {NewLevel}, but node n5 supports only {OldLevel}", old.Errors, StringComparison.Ordinal);
+        Assert.Contains($"node n5 supports only feature level {OldLevel}", old.Errors, StringComparison.Ordinal);
     }
 
     private string ConfigOf(string node) => Path.Combine(_dynamo.Folder, ".dynamo", $"{node}.conf");

@@ -21,16 +21,18 @@ public sealed partial class OldStoreTests : IDisposable
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private readonly Folder _folder = new();
 
-    public static TheoryData<string> Kept => [.. Versions.Stores];
+    public static IEnumerable<object[]> Kept =>
+        Versions.Stores.SelectMany(store => new[] { "off", "on" }, (store, hold) => new object[] { store, hold });
 
     public void Dispose() => _folder.Dispose();
 
     [Theory]
     [MemberData(nameof(Kept))]
-    public async Task A_node_starts_on_the_store_of_a_former_version_and_serves_every_key(string store)
+    public async Task A_node_starts_on_the_store_of_a_former_version_and_serves_every_key(string store, string hold)
     {
         Versions.Unpack(store, _folder.At("n1/store.db"));
-        using var node = await StartAsync("n1", """founders = [n1, n2], seeds = ["127.0.0.1:1"]""");
+        using var node = await StartAsync(
+            "n1", $"""founders = [n1, n2], seeds = ["127.0.0.1:1"], hold-feature-level = {hold}""");
         await using var dynamo = await ConnectAsync(node);
         var lines = await File.ReadAllLinesAsync(Versions.At(Path.GetDirectoryName(store)!, Keys));
         Assert.Equal(lines, await Task.WhenAll(lines.Select(line => LineAsync(dynamo, KeyOf(line.Split(' ')[0])))));

@@ -104,7 +104,7 @@ public sealed class PreconditionTests(HttpNode node) : IClassFixture<HttpNode>
 
     private static DynamoContext ContextAt(long writes)
     {
-        using var tokens = new ContextToken("secret"u8);
+        var tokens = new ContextToken("secret"u8);
         var clock = CausalContext.Of([new Dot(new Tenure(new StoreId(1), 1), writes)], []);
         return DynamoContext.Parse(ContextToken.ToText(tokens.Seal(clock, StorageKey.Of("key"))));
     }

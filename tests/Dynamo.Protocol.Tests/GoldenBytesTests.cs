@@ -316,13 +316,6 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
     }
 
     [Fact]
-    public void A_syn_of_the_first_release_is_read_so_that_its_refusal_is_logged()
-    {
-        var read = (GossipSyn)Serialization.Deserialize(Convert.FromHexString("0664796e616d6f026e318001080706050403020100"), 4607, "G2.1");
-        Assert.Equal(new Origin("dynamo", new("n1"), 128, Protocol: 1, Seal: 0), read.From);
-    }
-
-    [Fact]
     public void A_write_keeps_its_hint_when_it_is_traced_and_its_trace_when_it_is_no_hint()
     {
         var trace = ((WriteBatch)Samples.All["write, traced"]).Items[0].Trace;

@@ -13,9 +13,6 @@ public sealed class OldMessagesTests(SerializerFixture fixture) : SerializerTest
     private const string Messages = "messages.txt";
     private const string Reads = "reads";
 
-    // No release since 0.4.0 writes these formats.
-    private static readonly HashSet<string> Retired = ["R1.1", "R3.2"];
-
     /// <summary>Version and name of each message that was kept.</summary>
     public static TheoryData<string> Kept => [.. Versions.All];
 
@@ -24,7 +21,7 @@ public sealed class OldMessagesTests(SerializerFixture fixture) : SerializerTest
     public void The_bytes_of_a_former_version_are_read_as_what_they_were(string version)
     {
         var wrong = new List<string>();
-        foreach (var (name, manifest, hex) in LinesOf(version).Where(l => l.Name != Reads && !Retired.Contains(l.Manifest)))
+        foreach (var (name, manifest, hex) in LinesOf(version).Where(l => l.Name != Reads))
         {
             if (!Samples.All.TryGetValue(name, out var sample)) wrong.Add($"{name}: there is no such sample any more");
             else if (ReadOrFailure(manifest, hex) is var read && read != Shown.Of(sample)) wrong.Add($"{name} ({manifest}): {read}");
@@ -40,7 +37,7 @@ public sealed class OldMessagesTests(SerializerFixture fixture) : SerializerTest
         // A message that the last version does not have at all is for features that wait until all nodes are upgraded.
         var messages = known.Select(MessageOf).ToHashSet();
         var early = Samples.All.Values.Select(m => Serializer.Manifest(m)).Distinct().Where(m => messages.Contains(MessageOf(m)) && !known.Contains(m)).ToArray();
-        Assert.True(early.Length == 0, $"{last} does not read {string.Join(", ", early)}, so its nodes could not share a ring with today's. Read the new form in this version (Form.OnlyRead), and write it in the next.");
+        Assert.True(early.Length == 0, $"{last} does not read {string.Join(", ", early)}, so its nodes could not share a ring with today's. Read the new form in this version, and write it in the next.");
     }
 
     [Fact]
@@ -48,7 +45,7 @@ public sealed class OldMessagesTests(SerializerFixture fixture) : SerializerTest
     {
         var (_, manifest, hex) = LinesOf(Versions.All[^1]).Single(l => l.Name == "heartbeat");
         var from = ((Heartbeat)Serialization.Deserialize(Convert.FromHexString(hex), DynamoSerializer.SerializerId, manifest)).From;
-        Assert.True(from.Protocol >= NodeProtocol.Oldest, "an upgrade from the last version would need a stop of the whole cluster");
+        Assert.True(from.Protocol >= (int)NodeProtocol.OldestMixed, "an upgrade from the last version would need a stop of the whole cluster");
     }
 
     [WritesVersionFact]

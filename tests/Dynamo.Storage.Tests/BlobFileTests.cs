@@ -19,7 +19,7 @@ public sealed class BlobFileTests : IDisposable
     private const int Keys = 100;
     private const int ValueBytes = 10_000;
     private const long MiB = 1 << 20;
-    private readonly StoreFolder _folder = new() { Level = FeatureLevel.V090 };
+    private readonly StoreFolder _folder = new();
 
     private FileInfo[] Blobs => new DirectoryInfo(_folder.Data).GetFiles("*.blob");
 
@@ -68,15 +68,10 @@ public sealed class BlobFileTests : IDisposable
         Assert.Equal(files, Listing(100, 64 * MiB, 32, tableMiB).FilesInPass(newest, reservedMiB * MiB, spareMiB * MiB));
 
     [Fact]
-    public async Task A_store_keeps_its_format_until_the_feature_level_rises_and_then_converts_as_it_compacts()
+    public async Task A_store_has_the_format_with_blob_files_from_its_first_write()
     {
-        _folder.Level = FeatureLevel.V080;
         await FillAsync();
-        Assert.Equal((FormatMarker.Current, 0), (FormatMarker.Read(_folder.At("store.db")), BlobBytes));
-
-        _folder.Level = FeatureLevel.V090;
         using var store = _folder.Open();
-        await store.NameAsync("level", [1]);
         await store.CompactAsync();
 
         Assert.Equal(FormatMarker.Blobs, FormatMarker.Read(_folder.At("store.db")));

@@ -9,9 +9,9 @@ namespace Dynamo.Storage.Tests;
 
 /// <summary>The real back ends on disks that fill up, rot and lose power.</summary>
 [Trait("Level", "Gate")]
-public abstract class DiskFaultTests(string engineName, bool usesBlobs = false) : IDisposable
+public abstract class DiskFaultTests(string engineName) : IDisposable
 {
-    private readonly StoreFolder _folder = new(engineName) { Level = usesBlobs ? FeatureLevel.V090 : FeatureLevel.V080 };
+    private readonly StoreFolder _folder = new(engineName);
 
     public void Dispose()
     {

@@ -127,7 +127,6 @@ public abstract partial class EngineContract
         Assert.Equal(all.Where(r => r.Record.Versions.IsDeleted).Select(r => r.Key), _engine.QueuedTombstones(Buckets[2]));
         _engine.CheckFeeds(all);
         Assert.Equal(all.Count(r => r.Record.Versions.IsDeleted), _engine.Tombstones);
-        Assert.Equal(all.Any(r => r.Key.IsItem), _engine.HasItems);
         Assert.Equal(
             all.GroupBy(r => r.Key.Bucket).OrderBy(g => g.Key).Select(g => new BucketSize(
                 g.Key, g.Count(r => !r.Record.Versions.IsDeleted), g.Sum(r => r.Key.Encoded.Length + r.Record.EncodedBytes))),

@@ -21,6 +21,4 @@ public sealed class SqliteLostTransactionsTests() : LostTransactionsTests("sqlit
 
 public sealed class RocksDbDiskFaultTests() : DiskFaultTests("rocksdb");
 
-public sealed class BlobFileDiskFaultTests() : DiskFaultTests("rocksdb", usesBlobs: true);
-
 public sealed class SqliteDiskFaultTests() : DiskFaultTests("sqlite");

@@ -18,7 +18,7 @@ public sealed class GarbageTests : IDisposable
     private const int LargeBytes = 400_000;
     private const int SmallKeys = 5000;
     private const int SmallBytes = 1000;
-    private readonly StoreFolder _folder = new() { Level = FeatureLevel.V090 };
+    private readonly StoreFolder _folder = new();
     private readonly Random _random = new(1);
 
     public void Dispose() => _folder.Dispose();

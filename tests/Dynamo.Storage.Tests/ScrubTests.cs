@@ -15,7 +15,7 @@ public sealed class ScrubTests : IDisposable
 {
     private const int Keys = 3000;
     private static readonly byte[] Marker = "q7ZkXw2Jv9HbT4mYc6RpL0sE"u8.ToArray();
-    private readonly StoreFolder _folder = new("sqlite") { Level = FeatureLevel.V090 };
+    private readonly StoreFolder _folder = new("sqlite");
     private readonly Random _random = new(1);
 
     public void Dispose() => _folder.Dispose();

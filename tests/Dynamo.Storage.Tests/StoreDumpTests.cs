@@ -19,7 +19,7 @@ public sealed class StoreDumpTests : IDisposable
     private const int Keys = 60;
     private const int AllRecords = Keys + 2;
     private const int ValueBytes = 5000;
-    private readonly StoreFolder _folder = new() { Level = FeatureLevel.V090 };
+    private readonly StoreFolder _folder = new();
 
     public static TheoryData<string> Kept =>
     [

@@ -188,8 +188,6 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
     public Task ListInOrder(KeyRange range, byte[] prefix, int max, Action<IReadOnlyList<KeySummary>> handOver) =>
         ScanInOrder(range.First, range.First, null, 1, _ => handOver(ListKeys(range, prefix, max)));
 
-    public void UseFeatureLevel(FeatureLevel level) => inner.UseFeatureLevel(level);
-
     public void NoteReads(int count) => inner.NoteReads(count);
 
     public void Preload(IReadOnlyList<KeyRead> reads) => inner.Preload(reads);
@@ -245,8 +243,6 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
         TakeTime();
         return inner.ScanSummaries(first, last, after, max);
     }
-
-    public bool HasItems => inner.HasItems;
 
     public IFeedIndexes Feeds => inner.Feeds;
 

@@ -17,8 +17,6 @@ public sealed class StoreFolder(string engine = "rocksdb") : IDisposable
 
     public string Engine { get; set; } = engine;
 
-    internal FeatureLevel Level { get; set; } = FeatureLevel.V080;
-
     public string Data => _temp.At("data");
 
     public ConcurrentQueue<string> Log { get; } = [];
@@ -35,11 +33,9 @@ public sealed class StoreFolder(string engine = "rocksdb") : IDisposable
     internal ReplicaStore OpenIn(
         string folder, ulong newId = 0xABC, SqliteSettings? settings = null, string cluster = "dynamo", string node = "n1")
     {
-        var store = StorageEngines.OpenDurable(
+        return StorageEngines.OpenDurable(
             new StorageSettings(Engine, (settings ?? Settings) with { DataDir = folder }) { MemoryBytes = 512 << 20 },
             new StoreOptions(Engine, new StoreOwner(cluster, node), () => new StoreId(newId++)) { Log = Log.Enqueue + OnLog });
-        store.UseFeatureLevel(Level);
-        return store;
     }
 
     /// <summary>The folder as a crash would leave it now: what the system has of it, without a close.</summary>

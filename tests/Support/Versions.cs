@@ -7,9 +7,10 @@ namespace Dynamo.Tests.Support;
 /// <summary>What released versions wrote to disk and to the network, kept as files in tests/Versions (docs/internals/testing.md).</summary>
 internal static class Versions
 {
-    /// <summary>The name of each kept version, the oldest first.</summary>
+    /// <summary>The name of each version whose messages are kept, the oldest first.</summary>
     public static IReadOnlyList<string> All { get; } =
-        [.. Directory.GetDirectories(Folder(), "v*").Select(d => Path.GetFileName(d)).OrderBy(name => Version.Parse(name.TrimStart('v')))];
+        [.. Directory.GetDirectories(Folder(), "v*").Where(folder => File.Exists(Path.Combine(folder, "messages.txt")))
+            .Select(d => Path.GetFileName(d)).OrderBy(name => Version.Parse(name.TrimStart('v')))];
 
     /// <summary>VERSION/FILE of each kept store: a release's data folder, or only its file store.db.</summary>
     public static IReadOnlyList<string> Stores { get; } =

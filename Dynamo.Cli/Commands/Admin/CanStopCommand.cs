@@ -50,17 +50,13 @@ internal static class CanStopCommand
 
     private static async Task<int> RunAsync(AdminCall call, string? name, TimeSpan? limit, TimeSpan? lease)
     {
-        var (id, isLeaver) = ((NodeId?)null, false);
+        NodeId? id = null;
         var permission = await new ClusterPoll(call).UntilAsync(AskAsync, p => p.Obstacles.Count == 0, limit ?? TimeSpan.Zero);
-        var mayStop = permission.Obstacles.Count == 0;
-        if (mayStop && lease is not null && !permission.IsLeased && !isLeaver)
-            Console.Error.WriteLine("dynamo: warning: no lease was taken, because leases need feature level 0.8.0");
         return Print(call, "node", $"{id}", permission);
 
         async Task<StopPermission> AskAsync(NodeAddress contact, ClusterInfo cluster)
         {
             var node = id ??= name is null ? cluster.Node : await FindAsync(call, contact, name);
-            isLeaver = cluster.Find(node)?.Status is MemberState.Leaving or MemberState.Left or MemberState.Removed;
             return lease is { } duration
                 ? await call.Admin.TakeStopLeaseAsync(contact, node, duration, call.Timeout, call.Cancellation)
                 : new(await call.Admin.StopObstaclesAsync(contact, node, call.Timeout, call.Cancellation), isLeased: false);

@@ -176,12 +176,12 @@ const showValues = (bucket, name) => values(async signal => {
     el('h3', {}, fullName(name)),
     got.values.length === 0 && note('This key was deleted or has expired.'),
     got.values.length > 1 && note(`${got.values.length} siblings, written concurrently`),
-    el('ul', {}, got.values.map(value => card(value, got.hasMetadata))),
+    el('ul', {}, got.values.map(card)),
   ];
 });
 
-function card({ kind, text, truncated, ttlMs, bytes: size, contentType, contentEncoding }, hasMetadata) {
-  const expiry = !hasMetadata ? 'expiry unknown' : ttlMs === undefined ? 'never expires'
+function card({ kind, text, truncated, ttlMs, bytes: size, contentType, contentEncoding }) {
+  const expiry = ttlMs === undefined ? 'never expires'
     : `expires in ${duration(ttlMs)} (${new Date(Date.now() + ttlMs).toLocaleString()})`;
   const facts = [kind, contentType, contentEncoding, size !== undefined && bytes(size), expiry];
   return el('li', {},

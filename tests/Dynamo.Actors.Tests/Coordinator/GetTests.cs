@@ -23,7 +23,7 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
         var reply = ExpectReply<GetReply>();
         Assert.Equal(["apple"], Texts(reply));
         Assert.Equal(2, reply.Answered);
-        using var contexts = NewContexts();
+        var contexts = NewContexts();
         Assert.Equal(Apple.Clock, contexts.Open(reply.Context, key));
         Assert.Equal(new ReadItem(key, null, DigestOnly: true), ExpectRead(n3, Apple));
         ExpectNoMoreReplies();
@@ -103,7 +103,7 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
         Assert.False(ExpectRead(n2, Pear).DigestOnly);
         var reply = ExpectReply<GetReply>();
         Assert.Equal(["apple", "pear"], Texts(reply));
-        using var contexts = NewContexts();
+        var contexts = NewContexts();
         Assert.True(contexts.Open(reply.Context, key).Covers(Apple.Clock.Join(Pear.Clock)));
         ExpectRead(n3);
     }
@@ -140,7 +140,7 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
             read => Assert.True(read.OmitsValues));
         var reply = ExpectReply<GetReply>();
         Assert.Empty(reply.Values);
-        using var contexts = NewContexts();
+        var contexts = NewContexts();
         Assert.Equal(Apple.Clock.Join(Pear.Clock), contexts.Open(reply.Context, key));
         ExpectNoRepair(n2, n3);
     }

@@ -267,7 +267,7 @@ public sealed class PutBatchTests : CoordinatorTest
 
     private void AssertEachHasSeenOnlyItsWrite(PutRequest[] puts, Minted minted)
     {
-        using var contexts = NewContexts();
+        var contexts = NewContexts();
         var seen = Replies<PutReply>(puts.Length).Zip(puts, (reply, put) => contexts.Open(reply.Context, put.Key));
         Assert.Equal(minted.Applied.Select(applied => CausalContext.Empty.With(applied.Minted!.Value)), seen);
     }

@@ -87,7 +87,7 @@ public sealed class PutTests(Peers peers) : CoordinatorTest(peers)
         var reply = ExpectReply<PutReply>();
         Assert.Equal(2, reply.W);
         Assert.Equal([new ReceiptLine(Given.N1, null, true), new ReceiptLine(Given.N2, null, true)], reply.Took.ToArray());
-        using var contexts = NewContexts();
+        var contexts = NewContexts();
         Assert.Equal(written.Set.Clock, contexts.Open(reply.Context, key));
 
         // The third is asked as well; its answer changes nothing for the client.
@@ -110,7 +110,7 @@ public sealed class PutTests(Peers peers) : CoordinatorTest(peers)
         ExpectMint();
         Assert.Equal("apple pear", Given.Text(ExpectWrite(n2).Set));
         ExpectWrite(n3);
-        using var contexts = NewContexts();
+        var contexts = NewContexts();
         Assert.False(contexts.Open(ExpectReply<PutReply>().Context, key).Covers(apple.Siblings[0].Dot));
 
         Ask(Put(key, "plum", context: first.Context.ToArray()));

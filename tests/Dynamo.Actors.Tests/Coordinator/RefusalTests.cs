@@ -64,8 +64,8 @@ public sealed class RefusalTests(Peers peers) : CoordinatorTest(peers)
     public void A_context_that_was_not_given_out_for_the_key_is_refused()
     {
         Start();
-        using var contexts = NewContexts();
-        using var strangers = new ContextToken("another cluster's"u8);
+        var contexts = NewContexts();
+        var strangers = new ContextToken("another cluster's"u8);
         var (key, clock) = (KeyOf(Given.N1), Given.Value("x", 1).Clock);
         var good = contexts.Seal(clock, key);
         byte[][] bad =

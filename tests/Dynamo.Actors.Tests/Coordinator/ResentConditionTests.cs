@@ -35,7 +35,7 @@ public sealed class ResentConditionTests(Peers peers) : CoordinatorTest(peers)
         var reply = ExpectReply<PutReply>();
         Assert.Equal(new ConditionCheck(Given.N1, IsFirst: false, Answered: 0), reply.Check);
         Assert.Equal("apple", Given.Text(held.Read(new RecordKey(key)).Versions));
-        using var contexts = NewContexts();
+        var contexts = NewContexts();
         Assert.True(contexts.Open(reply.Context, key).Covers(deleted.Clock));
     }
 }

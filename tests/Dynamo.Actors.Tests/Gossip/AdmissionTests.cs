@@ -58,19 +58,12 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
     public void A_node_below_the_feature_level_is_told_to_stop()
     {
         var gossiper = Start();
-        var raised = ClusterState.Empty.With(Given.Member(Given.N3, Own with { Port = 1 })).With(new ClusterHeader(FeatureLevel.V070));
+        var raised = ClusterState.Empty.With(Given.Member(Given.N3, Own with { Port = 1 })).With(new ClusterHeader(FeatureLevel.V0150, FoundingId: 1));
         gossiper.Tell(new GossipDelta(Given.Origin(Given.N3), raised, null), _peer);
-        gossiper.Tell(Syn(Given.Origin(Given.N2, protocol: (int)FeatureLevel.V050)), _peer);
+        gossiper.Tell(Syn(Given.Origin(Given.N2, protocol: (int)FeatureLevel.V0130)), _peer);
         var refused = _peer.ExpectMsg<GossipRefused>(Given.Long);
         Assert.Equal(Refusal.Gone, refused.Kind);
-        Assert.Contains("feature level 0.15.0, but node n2 supports only 0.5.0", refused.Reason, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void A_node_of_an_older_protocol_is_told_to_upgrade()
-    {
-        Start().Tell(Syn(Given.Origin(Given.N2, protocol: NodeProtocol.Unsealed)), _peer);
-        Assert.Contains("protocol version 1", _peer.ExpectMsg<GossipRefused>(Given.Long).Reason, StringComparison.Ordinal);
+        Assert.Contains("node n2 supports only feature level 0.13.0", refused.Reason, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -6,6 +6,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
@@ -310,12 +311,12 @@ public sealed class GossiperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
     {
         Start();
         NextView();
-        _gossiper.Tell(new SetBucket("logs", Given.Bucket(3, 1, 1)), _peer);
+        _gossiper.Tell(new PatchBucket(new BucketPatch("logs").With(Given.Bucket(3, 1, 1))), _peer);
         Assert.Equal(new BucketSet("logs", 1), _peer.ExpectMsg<BucketSet>(Given.Long));
-        _gossiper.Tell(new SetBucket("logs", Given.Bucket(3, 2, 2)), _peer);
+        _gossiper.Tell(new PatchBucket(new BucketPatch("logs").With(Given.Bucket(3, 2, 2))), _peer);
         Assert.Equal(new BucketSet("logs", 2), _peer.ExpectMsg<BucketSet>(Given.Long));
         Assert.Equal(new QuorumRules(3, 2, 2), FishView(v => v.State.Buckets.GetValueOrDefault("logs")?.Version == 2).State.Buckets["logs"].Options.Quorum);
-        _gossiper.Tell(new SetBucket("logs", Given.Bucket(3, 4, 2)), _peer);
+        _gossiper.Tell(new PatchBucket(new BucketPatch("logs").With(Given.Bucket(3, 4, 2))), _peer);
         Assert.Equal("bucket logs: r must be between 1 and 3 (got 4)", _peer.ExpectMsg<AdminRefused>(Given.Long).Reason);
     }
 

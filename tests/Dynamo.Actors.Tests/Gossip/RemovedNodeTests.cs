@@ -5,6 +5,7 @@ using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Membership;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
@@ -25,7 +26,7 @@ public sealed class RemovedNodeTests : Akka.TestKit.Xunit2.TestKit
         var listener = CreateTestProbe();
         var gossiper = Sys.ActorOf(Gossiper.Props(Given.Settings("dynamo.gossip { interval = 60s, heartbeat-interval = 60s }"), Of(Given.N1), engine, new Random(1), new PeerTraffic(), [listener]));
         var admin = CreateTestProbe();
-        gossiper.Tell(new SetBucket("logs", Given.Bucket(3, 1, 1)), admin);
+        gossiper.Tell(new PatchBucket(new BucketPatch("logs").With(Given.Bucket(3, 1, 1))), admin);
         Assert.IsType<AdminRefused>(admin.ReceiveOne(Given.Long));
     }
 

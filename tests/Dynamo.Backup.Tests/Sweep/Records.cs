@@ -21,7 +21,7 @@ internal static class Records
         IBackupTarget target, int number, IEnumerable<Dictionary<string, string>> partitions, bool trustsParts = false,
         bool writesDeltas = true)
     {
-        var (store, parts) = (await PartStore.OfAsync(target, trustsParts, default, Cluster, writesDeltas), new List<PartChain>());
+        var (store, parts) = (await PartStore.OfAsync(target, trustsParts, default, Cluster), new List<PartChain>());
         foreach (var (partition, records) in partitions.Index())
         {
             parts.Add(await store.SaveAsync(partition, ["a replica"], part =>

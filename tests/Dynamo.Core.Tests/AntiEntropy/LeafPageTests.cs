@@ -16,13 +16,11 @@ public sealed class LeafPageTests
     [InlineData("ab|cd", "ab, 1 leaves")]
     [InlineData("|abcd", ", 1 leaves")]
     public void A_page_takes_the_whole_leaves_that_fit(string leaves, string page) =>
-        Assert.Equal(page, Show(LeafPage.Of(Leaves(leaves), ThreeKeys, canCut: true, upTo: null)));
+        Assert.Equal(page, Show(LeafPage.Of(Leaves(leaves), ThreeKeys, upTo: null)));
 
-    [Theory]
-    [InlineData(true, "abc, 0 leaves, cut at c")]
-    [InlineData(false, "abcde, 1 leaves")]
-    public void A_first_leaf_that_is_too_large_is_cut_if_peers_support_cuts(bool canCut, string page) =>
-        Assert.Equal(page, Show(LeafPage.Of(Leaves("abcde|f"), ThreeKeys, canCut, upTo: null)));
+    [Fact]
+    public void A_first_leaf_that_is_too_large_is_cut() =>
+        Assert.Equal("abc, 0 leaves, cut at c", Show(LeafPage.Of(Leaves("abcde|f"), ThreeKeys, upTo: null)));
 
     [Theory]
     [InlineData("abcde", 'b', "ab, 0 leaves, cut at b")]
@@ -30,18 +28,18 @@ public sealed class LeafPageTests
     [InlineData("", 'c', ", 0 leaves, cut at c")]
     [InlineData("abcde", 'd', "abc, 0 leaves, cut at c")]
     public void A_page_ends_at_the_given_key_unless_it_is_full_before(string leaves, char upTo, string page) =>
-        Assert.Equal(page, Show(LeafPage.Of(Leaves(leaves), ThreeKeys, canCut: true, Key(upTo))));
+        Assert.Equal(page, Show(LeafPage.Of(Leaves(leaves), ThreeKeys, Key(upTo))));
 
     [Fact]
     public void A_key_larger_than_the_page_is_taken_alone() =>
-        Assert.Equal("a, 0 leaves, cut at a", Show(LeafPage.Of(Leaves("ab"), maxBytes: 1, canCut: true, upTo: null)));
+        Assert.Equal("a, 0 leaves, cut at a", Show(LeafPage.Of(Leaves("ab"), maxBytes: 1, upTo: null)));
 
     [Fact]
     public void Reading_stops_at_the_first_key_that_does_not_fit()
     {
         var read = 0;
         var leaves = Leaves("abcdef|g").Select(leaf => leaf.Select(key => key with { Bytes = ++read }));
-        LeafPage.Of(leaves, ThreeKeys, canCut: true, upTo: null);
+        LeafPage.Of(leaves, ThreeKeys, upTo: null);
         Assert.Equal(4, read);
     }
 

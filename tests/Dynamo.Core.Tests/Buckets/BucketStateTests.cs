@@ -86,15 +86,14 @@ public sealed class BucketStateTests
     }
 
     [Fact]
-    public void A_tagged_option_waits_for_its_level_and_its_later_value_wins_in_gossip()
+    public void A_tagged_option_is_checked_and_its_later_value_wins_in_gossip()
     {
         var option = RegisterOption.Tagged(
-            "depth", "depth", OptionType.Number, "", "", FeatureLevel.V090, n => n > 9 ? "too deep" : null);
+            "depth", "depth", OptionType.Number, "", "", n => n > 9 ? "too deep" : null);
         var unset = Current.With(new ClusterHeader(FeatureLevel.V090));
         var first = option.Set(unset, "a b", 9, East).State;
         var second = option.Set(first, "a b", 2, East).State;
 
-        Assert.Equal("bucket b: depth needs feature level 0.9.0", option.Set(Current, "b", 1, East).Refused);
         Assert.Equal("bucket b: too deep", option.Set(unset, "b", 10, East).Refused);
         Assert.Null(option.Get(unset, "a b"));
         Assert.Equal(2, option.Get(first.Merge(GossipDigest.Difference(second, GossipDigest.MarksOf(first))), "a b"));
@@ -109,7 +108,7 @@ public sealed class BucketStateTests
     [Fact]
     public void A_tagged_option_has_the_limit_of_buckets()
     {
-        var option = RegisterOption.Tagged("depth", "depth", OptionType.Number, "", "", FeatureLevel.V070, _ => null);
+        var option = RegisterOption.Tagged("depth", "depth", OptionType.Number, "", "", _ => null);
         var full = Enumerable.Range(0, BucketTable.MaxBuckets)
             .Aggregate(Current, (state, i) => state.With(new NamedRegister($"b{i}", "depth", new(1, "1"))));
 

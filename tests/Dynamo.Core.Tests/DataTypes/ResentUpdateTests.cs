@@ -118,7 +118,7 @@ public sealed class ResentUpdateTests
     internal void A_context_carries_unsettled_updates_to_a_store_that_never_held_them(DataKind kind)
     {
         var (hidden, acknowledged) = (Apply(VersionSet.Empty, 1, 11, Add(kind)), Apply(VersionSet.Empty, 2, 11, Add(kind)));
-        using var tokens = new ContextToken("secret"u8);
+        var tokens = new ContextToken("secret"u8);
         var token = tokens.Seal(acknowledged.Clock, Key.Key, UnsettledUpdates.Of(acknowledged, _ => false));
         var delete = new Write(tokens.Open(token, Key.Key, out var seen), default, true, 99, 1) { SeenUpdates = seen };
 

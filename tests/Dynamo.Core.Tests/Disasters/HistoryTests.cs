@@ -16,7 +16,7 @@ public sealed class HistoryTests
     public void The_setting_keeps_its_format()
     {
         Assert.Equal(new AgreedSetting("history", Golden), History.ToSetting(Sample));
-        Assert.True(History.TryFind([new("history", Golden)], out var read));
+        var read = History.Find([new("history", Golden)]);
         Assert.Equal(Sample.Floors.AsEnumerable(), read!.Floors);
         Assert.Equal(Sample, read with { Floors = Sample.Floors });
     }
@@ -27,7 +27,6 @@ public sealed class HistoryTests
     [InlineData("KFA=")]
     public void An_empty_or_malformed_setting_shows_no_history(string text)
     {
-        Assert.True(History.TryFind([new("history", text)], out var read));
-        Assert.Null(read);
+        Assert.Null(History.Find([new("history", text)]));
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Disasters;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Migration;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
@@ -60,7 +61,9 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
         int rounds = RecoveryRounds.DefaultSettleRounds)
     {
         var store =
-            StoreLifecycle.Open(id, Site, saved, answers ?? AnswerLog.Empty, facts) with { EmptyRounds = rounds };
+            StoreLifecycle.Open(id, Site, StateMigration.Apply(saved, id, facts), answers ?? AnswerLog.Empty, facts)
+            with
+            { EmptyRounds = rounds };
         var node = new ModelNode(store.Saved.With(MemberOf(id)), store, new(id) { SettleRounds = rounds }, facts);
         return node.On(new StoreEvent.Opened()).On(new StoreEvent.Adopting());
     }
@@ -115,7 +118,7 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
 
     public ModelNode HearSyn(NodeId peer, ClusterState theirs, ImmutableArray<AgreedSetting> settings)
     {
-        var node = State.Equals(theirs) && History.IsShownIn(settings) ? On(new StoreEvent.HistoryTaken()) : this;
+        var node = State.Equals(theirs) && History.Find(settings) is not null ? On(new StoreEvent.HistoryTaken()) : this;
         var guard = Recovery.Guard.HearSyn(node.Own, peer, MemberOf(peer).Address, settings);
         return node with { Recovery = Recovery with { Guard = guard } };
     }

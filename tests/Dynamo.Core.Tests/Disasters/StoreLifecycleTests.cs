@@ -86,6 +86,7 @@ public sealed class StoreLifecycleTests
     {
         ["boot", "empty"] => Boot(ClusterState.Empty, ModelNode.Blank),
         ["boot", "snapshot"] => Boot(_disk, ModelNode.Intact),
+        ["boot", "undecided"] => Boot(_disk with { Members = _disk.Members.RemoveRange(_disk.Members.Keys.Skip(2)) }, ModelNode.Blank),
         ["boot", "copy"] => Boot(_disk, ModelNode.MarkedCopy),
         ["restart"] => node.Restart(),
         ["found", .. var names] => node.Found(FoundedAlone(Nodes(names))),
@@ -98,7 +99,6 @@ public sealed class StoreLifecycleTests
         ["syn", var name] => Syn(node, name, _cluster, History.Of(_cluster, new(name))),
         ["snapshot-syn", var name] => Syn(node, name, _disk, History.Of(_disk, new(name))),
         ["empty-syn", var name] => Syn(node, name, ClusterState.Empty, history: null),
-        ["older-syn", var name] => node.HearSyn(new(name), _cluster, []),
         ["rounds", var count] => Enumerable.Range(0, int.Parse(count)).Aggregate(node, (last, _) => last.Round()),
         ["report"] => node.Report(),
         ["begin-call"] => node.BeginCall(),

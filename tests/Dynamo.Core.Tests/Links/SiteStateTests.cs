@@ -185,18 +185,6 @@ public sealed class SiteStateTests
         ClusterState Judged(ClusterState state) => state.With(Copies.Judge(state, known, "west", hasGaps: false, hasLosses: true));
     }
 
-    [Fact]
-    public void Items_wait_for_every_site_that_was_linked_before_the_upgrade()
-    {
-        var upgraded = ItemSupport.DoubtPeers(Linked(LinkStatus.Active), "west");
-        var one = ItemSupport.Note(upgraded, "east", takesItems: true);
-        var both = ItemSupport.Note(one, "north", takesItems: true);
-
-        Assert.Contains("centre north", ItemSupport.WhyNotLinked(Of(one)), StringComparison.Ordinal);
-        Assert.Null(ItemSupport.WhyNotLinked(Of(one.With(one.Links.With("north", LinkStatus.Unlinked)))));
-        Assert.Null(ItemSupport.WhyNotLinked(Of(ItemSupport.DoubtPeers(both, "west"))));
-    }
-
     private static SiteCompleteness Of(ClusterState state) => new("west", state);
 
     private static ClusterState Conform(ClusterState state) => Linking.Conform(state, "west", BucketOptions.Default);

@@ -1,5 +1,6 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Migration;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 
@@ -47,14 +48,9 @@ public sealed class BucketMoveTests
             Adopted(state, state.With("x", nodes.Aggregate(state.BucketTable.LastMoves["x"], (move, node) => move.With(node, 1))));
     }
 
-    [Theory]
-    [InlineData(FeatureLevel.V050, 0)]
-    [InlineData(FeatureLevel.V060, 1)]
-    internal void Moves_are_gossiped_with_their_buckets_once_the_level_is_raised(FeatureLevel level, int sent)
-    {
-        var view = new ClusterView(Nodes[0], Adopted(Start, WithN(Start, 1).With(new ClusterHeader(level))), []);
-        Assert.Equal(sent, GossipDigest.Difference(view.Gossiped, GossipDigest.MarksOf(Start)).BucketTable.LastMoves.Count);
-    }
+    [Fact]
+    public void Moves_are_gossiped_with_their_buckets() => Assert.Single(
+        GossipDigest.Difference(Adopted(Start, WithN(Start, 1)), GossipDigest.MarksOf(Start)).BucketTable.LastMoves);
 
     [Fact]
     public void The_format_is_stable()
@@ -67,14 +63,12 @@ public sealed class BucketMoveTests
     }
 
     [Fact]
-    public void A_change_that_the_former_release_saved_continues_and_is_saved_for_a_rollback()
+    public void A_change_that_a_store_of_0_5_0_has_saved_continues()
     {
         byte[] saved = [1, 1, (byte)'x', 1, 5];
         var from = new ByteReader(saved);
-        var (state, to) = (MoveCodec.ReadResizesInto(WithN(Start, 2), Defaults, ref from), new ByteWriter());
+        var state = StateMigration.ReadResizesInto(WithN(Start, 2), Defaults, ref from);
         Assert.Equal([1, 5], Adopted(state, state).BucketTable.LastMoves["x"].FormerNs.ToArray());
-        MoveCodec.WriteResizes(to, state);
-        Assert.Equal(saved, to.ToArray());
     }
 
     private static ClusterState Adopted(ClusterState before, ClusterState state) =>

@@ -13,6 +13,7 @@ public sealed class FeatureLevelTests
     private static readonly NodeId A = new("a"), B = new("b"), C = new("c");
     private static readonly ClusterState Alone = ClusterState.Empty.With(Of(A));
     private static readonly ClusterState Upgraded = Found(Alone.With(Of(B))) with { Header = default };
+    private static readonly ClusterState Previous = Upgraded.With(new ClusterHeader(V0130));
     private readonly LevelVotes _votes = new(isHeld: false, isNew: true);
 
     [Fact]
@@ -35,7 +36,7 @@ public sealed class FeatureLevelTests
     [InlineData(V060, 2, false, false, null)]
     [InlineData(V0150, 1, false, false, null)] // The peer has restarted since its vote.
     [InlineData(V0150, 2, true, false, null)]
-    [InlineData(V0150, 2, false, true, null)]
+    [InlineData(V0150, 2, false, true, V0150)] // So low a level cannot be held.
     internal void The_level_rises_when_all_accept_it(FeatureLevel vote, long incarnation, bool isDown, bool isHeld, FeatureLevel? level)
     {
         var votes = new LevelVotes(isHeld, isNew: false);
@@ -63,15 +64,32 @@ public sealed class FeatureLevelTests
     public void A_raised_level_refuses_old_nodes_and_outlasts_a_hold()
     {
         var (raised, held) = (Upgraded.With(new ClusterHeader(V0150)), new LevelVotes(isHeld: true, isNew: false));
-        Assert.Equal((false, true), (_votes.IsTooOld(Vote(V050), Upgraded), _votes.IsTooOld(Vote(V050), raised)));
-        Assert.Equal((V050, V0150), (held.Announced(held.Start(Upgraded)), held.Announced(held.Start(raised))));
+        Assert.Equal((false, true), (_votes.IsTooOld(Vote(V0130), Previous), _votes.IsTooOld(Vote(V0130), raised)));
+        Assert.Equal((V0130, V0150), (held.Announced(held.Start(Previous)), held.Announced(held.Start(raised))));
+        held.Heard(Vote(V0150), Previous);
+        Assert.Equal(V0130, held.Count(new ClusterView(A, Previous, [])).Level);
+    }
+
+    [Fact]
+    public void Below_level_0_12_0_an_upgraded_minority_yields_and_a_majority_does_not()
+    {
+        var votes = new LevelVotes(isHeld: true, isNew: false);
+        var state = new Founding([A, B, C], 8, 2, hasSeeds: false).Found(Alone.With(Of(B)).With(Of(C)), A)
+            with
+        { Header = new(V0110) };
+
+        Assert.Equal(V0150, votes.Announced(state));
+        Assert.True(votes.IsTooOld(Vote(V0130), state) && votes.MustYield(Vote(V0130), state));
+        Assert.False(votes.MustYield(Vote(V0130) with { Node = new("stranger") }, state));
+        votes.Heard(Vote(V0150) with { Node = C }, state);
+        Assert.False(votes.MustYield(Vote(V0130), state));
     }
 
     [Fact]
     public void A_founder_that_lost_its_disk_does_not_raise_its_cluster()
     {
         var refounded = Found(Alone);
-        Assert.False(_votes.IsTooOld(Vote(V050), refounded));
+        Assert.False(_votes.IsTooOld(Vote(V0120), refounded));
         Assert.Equal(V050, _votes.Heard(Vote(V050), refounded).Level);
         // The peer accepts 0.6.0, and its cluster may still be held below that.
         Assert.Equal(V050, _votes.Heard(Vote(V060), refounded).Level);

@@ -74,18 +74,6 @@ public sealed class OvertakingTests
         Assert.False(plan.NeedsFollowUp);
     }
 
-    [Fact]
-    public void A_node_commits_the_plan_that_a_program_of_the_previous_release_has_shown()
-    {
-        var state = Staging.Stage(Joining(founders: 4, joiners: 3), new("n3"), ChangeKind.ForceRemove, null);
-        var shown = RingPlan.Of(state, Defaults, _ => true, FeatureLevel.V0100);
-        Assert.NotEqual(Plan(state).Id, shown.Id);
-
-        var committed = Staging.Commit(new ClusterView(new("n0"), state, []), Defaults, shown.BaseEpoch, shown.Id);
-
-        Assert.Equal(shown.Target, committed.Ring.To);
-    }
-
     private static RingPlan Plan(ClusterState state) => RingPlan.Of(state, Defaults, _ => true);
 
     private static ClusterState Joining(int founders, int joiners, int zones = 0, int otherN = 3)

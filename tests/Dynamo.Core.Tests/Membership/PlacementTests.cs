@@ -67,15 +67,6 @@ public sealed class PlacementTests
         Assert.False(placement.IsToOwn(Narrow));
     }
 
-    [Theory]
-    [InlineData("n1 n2 n4", false)]
-    [InlineData("n2 n1 n4", true)]
-    public void Two_owners_that_move_forward_do_not_wait_for_each_others_refill(string to, bool waits)
-    {
-        var placement = Owners(View(Change(Table(1, "n3 n1 n2"), Table(2, to))));
-        Assert.Equal((waits, true), (placement.NeedsCompleteSource(N2, 0), placement.NeedsCompleteSource(N4, 0)));
-    }
-
     [Fact]
     public void Owners_that_do_not_answer_are_named()
     {

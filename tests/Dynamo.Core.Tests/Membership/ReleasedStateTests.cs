@@ -9,11 +9,11 @@ namespace Dynamo.Core.Tests.Membership;
 /// <summary>Nodes of two releases never agree if a state's bytes, hashes or merges differ between them.</summary>
 public sealed class ReleasedStateTests
 {
-    // Computed by this test on the code of 0.8.0.
-    private const string Checksum = "a9b7603ea7c0365facd732779060b851";
+    // Computed by this test on the code of 0.14.0.
+    private const string Checksum = "f31868dc585867f99da2f4fd6890c56e";
 
     [Fact]
-    public void States_of_0_8_0_keep_their_bytes_hashes_differences_and_merges()
+    public void States_of_0_14_0_keep_their_bytes_hashes_differences_and_merges()
     {
         var (random, all) = (new Random(1), new ByteWriter());
         for (var i = 0; i < 500; i++)
@@ -21,7 +21,7 @@ public sealed class ReleasedStateTests
             var (one, other) = (Draw(random), Draw(random));
             var merged = one.Merge(other);
             var difference = GossipDigest.Difference(merged, GossipDigest.MarksOf(one), random.Next(400));
-            foreach (var state in new[] { one, merged, difference, new ClusterView(new("a"), merged, []).Gossiped })
+            foreach (var state in new[] { one, merged, difference })
             {
                 StateCodec.Write(all, state);
                 SectionCodec.WriteTrailer(all, state);
@@ -37,7 +37,7 @@ public sealed class ReleasedStateTests
 
     private static ClusterState Draw(Random random)
     {
-        var state = ClusterState.Empty.With(new ClusterHeader((FeatureLevel)Math.Min(5, random.Next(2, 9)), random.Next(2)));
+        var state = ClusterState.Empty.With(new ClusterHeader((FeatureLevel)random.Next(9, 11), random.Next(2)));
         for (var left = random.Next(20); left > 0; left--)
         {
             var (name, version, n) = (random.GetItems(["a", "B", "a b", "é"], 1)[0], random.Next(1, 4), random.Next(1, 4));

@@ -39,20 +39,12 @@ public sealed class RingPlanTests
     [Theory]
     [InlineData(ChangeKind.Leave)]
     [InlineData(ChangeKind.ForceRemove)]
-    internal void Fewer_than_N_remaining_nodes_all_receive_from_level_0_9_on(ChangeKind change)
+    internal void Fewer_than_N_remaining_nodes_all_receive(ChangeKind change)
     {
-        var (old, current) = (Shrunk(FeatureLevel.V080), Shrunk(FeatureLevel.V090));
+        var state = Staging.Stage(Three, C, change, null);
+        var ring = Plan(state).Commit(state, A, _ => true).Ring;
 
-        Assert.All(Enumerable.Range(0, 64), partition => Assert.Equal([A, B], current.Incoming(partition).Order()));
-        Assert.True(old.IsSettled);
-        Assert.True(old.IsSamePlan(current));
-        Assert.Equal(old.Merge(current), current.Merge(old));
-
-        RingVersion Shrunk(FeatureLevel level)
-        {
-            var state = Staging.Stage(Three.With(new ClusterHeader(level)), C, change, null);
-            return Plan(state).Commit(state, A, _ => true).Ring;
-        }
+        Assert.All(Enumerable.Range(0, 64), partition => Assert.Equal([A, B], ring.Incoming(partition).Order()));
     }
 
     [Fact]

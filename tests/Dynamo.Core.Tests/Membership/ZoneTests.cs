@@ -73,15 +73,6 @@ public sealed class ZoneTests
         Assert.Equal(state.Ring, state.Merge(Founded(TwoZones, late: 5)).Ring);
     }
 
-    [Fact]
-    public void The_plan_of_a_client_that_promotes_no_owner_is_accepted()
-    {
-        var state = Founded(TwoZones, late: 1);
-        var plan = RingPlan.Of(state, Defaults, _ => true, FeatureLevel.V050);
-        Assert.NotEqual(plan.Id, RingPlan.Of(state, Defaults, _ => true).Id);
-        Assert.Equal(plan.Target, Staging.Commit(new(TwoZones[0].Id, state, []), Defaults, 1, plan.Id).Ring.To);
-    }
-
     private static void Check(ClusterState state)
     {
         var nodes = state.Present.Where(m => m.Status == MemberStatus.Up).ToDictionary(m => m.Id, m => m.Claimant);

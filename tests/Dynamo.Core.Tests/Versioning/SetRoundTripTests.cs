@@ -70,7 +70,7 @@ public sealed class SetRoundTripTests
     // As a coordinator gets it.
     private static CausalContext Opened(CausalContext context)
     {
-        using var tokens = new ContextToken("secret"u8);
+        var tokens = new ContextToken("secret"u8);
         return tokens.Open(tokens.Seal(context, Key), Key);
     }
 

@@ -116,12 +116,4 @@ public sealed class GrantTests
 
         IEnumerable<string> Warnings() => AccessWarnings.Of(run.Nodes[1].Process.System!, linked, "east");
     }
-
-    [Fact]
-    public void Grants_wait_for_the_feature_level()
-    {
-        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3, Overrides: SimOptions.OldestLevel));
-        var granting = run.Cluster.Admin("granter").GrantAsync(run.Nodes[0].Address, Own, Timeout);
-        Assert.Equal(FailureCodes.Unsupported, Assert.Throws<DynamoBadRequestException>(() => run.Await(granting)).Code);
-    }
 }

@@ -61,7 +61,7 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
 
         void EndLag(SimProcess at, object message)
         {
-            if (at == late.Process && message is TakeSnapshot or TakeLinearizableSnapshot) world.Network.Lags.Remove(link);
+            if (at == late.Process && message is TakeSnapshot) world.Network.Lags.Remove(link);
         }
     }
 

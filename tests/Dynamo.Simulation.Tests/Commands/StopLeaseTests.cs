@@ -58,13 +58,6 @@ public sealed class StopLeaseTests
     }
 
     [Fact]
-    public void Below_the_feature_level_a_caller_only_asks()
-    {
-        using var stage = new Stage(overrides: SimOptions.OldestLevel);
-        Assert.All(stage.Nodes, node => Assert.True(stage.Take(node) is { Obstacles: [], IsLeased: false }));
-    }
-
-    [Fact]
     public void A_leaver_may_stop_once_a_peer_knows_that_it_has_handed_off()
     {
         using var stage = new Stage();

@@ -222,13 +222,4 @@ public sealed class FeedTests
             return (string.Join(", ", events), pages[^1].Cursor);
         }
     });
-
-    [Fact]
-    public void Below_the_feature_level_feeds_are_refused() => Run(
-        s =>
-        {
-            Assert.Equal("unsupported", Assert.Throws<DynamoBadRequestException>(() => s.SetFeed(60)).Code);
-            Assert.Equal("unsupported", Assert.Throws<DynamoBadRequestException>(() => s.CatchUp()).Code);
-        },
-        retention: 0, settings: SimOptions.OldestLevel);
 }

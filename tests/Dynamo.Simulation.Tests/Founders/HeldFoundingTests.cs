@@ -36,7 +36,7 @@ public sealed class HeldFoundingTests
         using var cluster = new SimCluster(new SimWorld(1), new(Nodes: 3, Overrides: Hold));
         var (world, survivor, wiped) = (cluster.World, cluster.Nodes[2], cluster.Nodes.Take(2).ToArray());
         cluster.AwaitFounding();
-        SaveLevel(cluster, survivor, FeatureLevel.V090);
+        SaveLevel(cluster, survivor, FeatureLevel.V0120);
         foreach (var node in wiped)
         {
             node.Disk.Wipe();
@@ -52,7 +52,7 @@ public sealed class HeldFoundingTests
         world.Network.Heal();
         world.RunFor(TimeSpan.FromSeconds(15));
 
-        AssertAllServeAt(cluster, FeatureLevel.V090);
+        AssertAllServeAt(cluster, FeatureLevel.V0120);
     });
 
     // Stops all nodes, and leaves one disk as an earlier release would have.

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Patches;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 using Xunit.Abstractions;
@@ -27,7 +28,7 @@ public sealed class GossipScaleTests(ITestOutputHelper output)
         output.WriteLine($"{Nodes} nodes started in {watch.Elapsed.TotalSeconds:0.0} s");
         gossip.World.RunFor(Round);
         var before = gossip.Nodes[0].StateHash;
-        gossip.Nodes[Nodes / 2].Gossiper.Tell(new SetBucket("news", BucketOptions.Default), ActorRefs.NoSender);
+        gossip.Nodes[Nodes / 2].Gossiper.Tell(new PatchBucket(new BucketPatch("news").With(BucketOptions.Default)), ActorRefs.NoSender);
         var (rounds, cost) = Measure(gossip, () => gossip.Nodes.All(n => n.StateHash != before) && gossip.AllAgree);
         output.WriteLine($"one change is known to all after {rounds:0.0} rounds; {cost}");
         Assert.InRange(rounds, 0, MaxRounds);

@@ -39,17 +39,6 @@ public sealed class LinearizableBackupTests
     }, options: new(Nodes: 3, Partitions: 4, Overrides: "dynamo.clock.max-skew = 20s\n"));
 
     [Fact]
-    public void An_older_program_is_refused_a_snapshot() => Run(stage =>
-    {
-        var node = stage.Cluster.State.Members.Values.First();
-
-        var refusal = stage.Fails<DynamoBadRequestException>(stage.Admin.Nodes.AskAsync<SnapshotState>(
-            node, NodePaths.Snapshots, new TakeSnapshot(1, 4) { KnowsItems = true }, LinearizableStage.Timeout, default));
-
-        Assert.Contains("needs a program of 0.11.0", refusal.Message);
-    });
-
-    [Fact]
     public void A_merge_neither_revives_a_key_nor_adds_a_sibling() => Run(stage =>
     {
         using var target = new MemoryTarget();

@@ -13,11 +13,9 @@ public sealed class RequirementTests
 {
     private static readonly RequestSettings Required = new() { RequireLinearizable = true };
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void An_ordinary_bucket_refuses_every_call_of_a_typed_bucket_until_it_is_switched(bool holdsLevel) => Run(
-        isOn: false, options: new(Nodes: 3, Partitions: 4, Overrides: holdsLevel ? SimOptions.Level0110 : ""), test: stage =>
+    [Fact]
+    public void An_ordinary_bucket_refuses_every_call_of_a_typed_bucket_until_it_is_switched() => Run(
+        isOn: false, options: new(Nodes: 3, Partitions: 4), test: stage =>
     {
         var isSent = false;
         stage.Cluster.World.Arrived += (_, message) =>
@@ -42,9 +40,7 @@ public sealed class RequirementTests
         stage.Pass(3);
         stage.Await(names.PutIfAbsentAsync("ann", "1"));
         Assert.IsType<DynamoConditionException>(stage.Await(names.TryPutIfAbsentAsync("ann", "2")).Error);
-        // A node of 0.11.0 would drop the whole batch.
-        Assert.Equal(holdsLevel ? FeatureLevel.V0110 : (FeatureLevel)NodeProtocol.Current, stage.Cluster.State.Level);
-        Assert.Equal(!holdsLevel, isSent);
+        Assert.True(isSent);
     });
 
     [Fact]

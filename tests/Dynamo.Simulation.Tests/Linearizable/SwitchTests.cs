@@ -224,23 +224,6 @@ public sealed class SwitchTests
     });
 
     [Fact]
-    public void A_cluster_at_level_0_11_0_sets_the_N_before_the_switch() => Run(
-        isOn: false, options: new(Nodes: 3, Partitions: 4, Overrides: SimOptions.Level0110), test: stage =>
-    {
-        var patch = On.With(BucketOption.Fields[0], 2);
-        var switching = stage.Admin.PatchBucketAsync(stage.Contact, patch, LinearizableStage.Timeout);
-        var contact = stage.Cluster.Nodes[0];
-
-        Assert.True(stage.Cluster.World.RunUntil(
-            () => contact.State.LinearizabilityOf(Bucket) == Linearizability.TurningOn, TimeSpan.FromMinutes(1)));
-
-        Assert.Equal(FeatureLevel.V0110, contact.State.Level);
-        Assert.Equal(2, contact.State.Buckets[Bucket].Options.Quorum.N);
-        stage.Await(switching);
-        Assert.Equal(2, stage.Claim("ann", "1").Took.Count);
-    });
-
-    [Fact]
     public void A_concurrent_change_to_last_write_wins_loses() => Run(stage =>
     {
         var state = stage.Cluster.State;
@@ -252,11 +235,6 @@ public sealed class SwitchTests
 
         Assert.Equal(entry.Options, reconciled.Buckets[Bucket].Options);
     });
-
-    [Fact]
-    public void The_option_is_refused_below_its_feature_level() => Assert.Contains(
-        "needs feature level 0.11.0",
-        LinearizableSwitch.WhyNotOffered(ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V0100)), Bucket));
 
     [Fact]
     public void The_buckets_of_index_entries_cannot_have_the_option() => Run(isOn: false, test: stage =>

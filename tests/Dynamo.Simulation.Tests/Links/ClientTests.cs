@@ -56,14 +56,6 @@ public sealed class ClientTests
     });
 
     [Fact]
-    public void Below_the_feature_level_a_wait_is_refused_before_the_write() => TwoSites.Run(s =>
-    {
-        var client = s.West.Cluster.Client("new", resendsPuts: false);
-        Assert.Equal("unsupported", Run(s, client.TryPutAsync("k", Value, DynamoContext.None, Waits)).Error?.Code);
-        Assert.Equal(0, s.West.Records);
-    }, west: SimOptions.OldestLevel);
-
-    [Fact]
     public void Failover_repeats_a_get_but_no_doubtful_write_and_fails_back() => TwoSites.Run(s =>
     {
         s.East.Put("k");

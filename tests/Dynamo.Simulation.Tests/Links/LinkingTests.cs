@@ -14,7 +14,6 @@ public sealed class LinkingTests
     [InlineData("dynamo.cluster.secret = other", "dynamo.cluster.secret differs")]
     [InlineData("dynamo.cluster.name = east", "its own dynamo.cluster.name")]
     [InlineData("dynamo.ring.partitions = 8", "dynamo.ring.partitions is 4 on east and 8 on west")]
-    [InlineData(SimOptions.OldestLevel, "west is at feature level 0.5.0")]
     public void A_mismatch_is_refused_by_name_and_leaves_no_trace(string setting, string reason) => TwoSites.Run(s =>
     {
         AssertRefused(reason, s.StartLink);

@@ -95,7 +95,7 @@ internal static class RestartCourses
             }
             command.Resume();
             var hasRetaken = false;
-            world.Arrived += (_, message) => hasRetaken |= message is TakeSnapshot or TakeLinearizableSnapshot;
+            world.Arrived += (_, message) => hasRetaken |= message is TakeSnapshot;
             Assert.True(world.RunUntil(() => hasRetaken || backup.IsCompleted, TimeSpan.FromSeconds(30)));
             hasSnapshot = false;
         }

@@ -21,17 +21,15 @@ public sealed class StoppedReplicaTests
     private static readonly Scenario WithRegisters = Scenario.Usual with { HasRegisters = true };
     private static readonly Key[] Keys = [.. Enumerable.Range(0, 32).Select(i => new Key(Workload.Plain, $"k{i}"))];
 
-    // Below feature level 0.12.0, the mark of the handoff announces the stop.
     [Theory]
-    [InlineData(Workload.Plain, false)]
-    [InlineData(Workload.Registers, false)]
-    [InlineData(Workload.Plain, true)]
-    public void No_conditional_put_fails_just_after_a_clean_stop(string bucket, bool holdsLevel) => OwnThread.Run(() =>
+    [InlineData(Workload.Plain)]
+    [InlineData(Workload.Registers)]
+    public void No_conditional_put_fails_just_after_a_clean_stop(string bucket) => OwnThread.Run(() =>
     {
-        using var run = new ScriptedRun(WithRegisters, new(Nodes: 3, Overrides: holdsLevel ? SimOptions.Level0110 : ""));
+        using var run = new ScriptedRun(WithRegisters, new(Nodes: 3));
 
         Assert.Empty(StopCourses.StopAndPut(run, bucket, isOwed: _ => true));
-        Assert.Equal(!holdsLevel, StopNotices.IsGiven(run.Nodes[1].FullState, run.Nodes[0].Id));
+        Assert.True(StopNotices.IsGiven(run.Nodes[1].FullState, run.Nodes[0].Id));
     });
 
     [Fact]
@@ -271,13 +269,10 @@ public sealed class StoppedReplicaTests
         Assert.Empty(StopCourses.RaceThroughEachNode(run));
     });
 
-    // At feature level 0.11.0 there is no notice, so only the mark of the handoff is left from the former life.
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Races_have_one_winner_after_an_empty_start_during_a_drain(bool holdsLevel) => OwnThread.Run(() =>
+    [Fact]
+    public void Races_have_one_winner_after_an_empty_start_during_a_drain() => OwnThread.Run(() =>
     {
-        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3, Overrides: holdsLevel ? SimOptions.Level0110 : ""));
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
         var node = run.Nodes[0];
         run.Cluster.Stop(node, () =>
         {

@@ -15,7 +15,6 @@ namespace Dynamo.Simulation.Tests.Mutations;
 public sealed class BucketRuleTests
 {
     private const int Keys = 16;
-    private const string OldLevel = SimOptions.OldestLevel;
 
     [Theory]
     [InlineData(3, 1, WireMutation.None)]
@@ -45,17 +44,15 @@ public sealed class BucketRuleTests
 
     [Theory]
     [InlineData(WireMutation.None)]
-    [InlineData(WireMutation.None, OldLevel)]
     [InlineData(WireMutation.RestoresIgnoreMoves)]
-    public void An_undelete_needs_a_majority_under_the_former_N(WireMutation mutation, string settings = "")
+    public void An_undelete_needs_a_majority_under_the_former_N(WireMutation mutation)
     {
-        using var run = new Run(nodes: 3, n: 1, mutation, settings);
+        using var run = new Run(nodes: 3, n: 1, mutation);
         var (restores, nodes) = (new RestoreOperator(run.Cluster, run.Workload, new Random(1)), run.Cluster.Nodes);
         run.Cluster.Finish(restores.ReplaceAsync(Keys));
         run.SetN(3);
         run.Kill(nodes[2]);
-        // The oldest level refuses items, which are half of the keys.
-        Assert.Equal(settings == OldLevel ? Keys / 2 : Keys, nodes.Sum(node => node.Engine!.Figures.Keys));
+        Assert.Equal(Keys, nodes.Sum(node => node.Engine!.Figures.Keys));
 
         var puts = run.Cluster.Run(restores.RestoreAsync(nodes[0], null, undeletes: true), TimeSpan.FromMinutes(1));
         run.Start(nodes[2]);
@@ -65,11 +62,10 @@ public sealed class BucketRuleTests
 
     [Theory]
     [InlineData(WireMutation.None)]
-    [InlineData(WireMutation.None, OldLevel)]
     [InlineData(WireMutation.RefusedPatchesApply)]
-    public void A_refused_patch_sets_no_TTL(WireMutation mutation, string settings = "")
+    public void A_refused_patch_sets_no_TTL(WireMutation mutation)
     {
-        using var run = new Run(nodes: 3, n: 3, mutation, settings);
+        using var run = new Run(nodes: 3, n: 3, mutation);
         run.Cluster.Finish(run.Operator.ToggleTtlAsync());
         for (var i = 0; i < 6; i++)
         {

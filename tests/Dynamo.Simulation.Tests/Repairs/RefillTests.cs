@@ -44,12 +44,12 @@ public sealed class RefillTests
         Assert.True(cluster.Run(client.GetAsync("k", One), Limit).IsFound);
     });
 
-    // At this level, as with the memory engine, only incarnations show that a store has a predecessor.
+    // Incarnations alone would not show that this store has a predecessor.
     [Fact]
     public void An_empty_node_that_refutes_the_suspicion_of_its_former_life_still_refills() => OwnThread.Run(() =>
     {
         var world = new SimWorld(3);
-        using var cluster = new SimCluster(world, new SimOptions(Nodes: 3, Overrides: SimOptions.OldestLevel));
+        using var cluster = new SimCluster(world, new SimOptions(Nodes: 3));
         var lost = cluster.Nodes.Skip(1).ToArray();
         world.RunFor(TimeSpan.FromSeconds(5));
         foreach (var node in lost) world.Network.Cut("n1", node.Id.Name);

@@ -235,14 +235,6 @@ public sealed class QueryTests
             s.Cluster.Run(NodePaths.Of(system, node.Id, node.Address, actor).Ask<object>(request, Limit), Limit);
     });
 
-    [Fact]
-    public void Below_the_feature_level_items_are_refused_before_any_node_sees_them() => Run(s =>
-    {
-        Assert.Equal("unsupported",
-            s.Cluster.Run(s.Client.TryPutAsync(s.ClientKey("s"), new byte[1], DynamoContext.None), Limit).Error?.Code);
-        Assert.Equal("unsupported", Assert.Throws<DynamoBadRequestException>(() => s.Query(false, 1)).Code);
-    }, SimOptions.OldestLevel);
-
     private static string Sort(int number) => $"{number:000000}";
 
     private static IEnumerable<string> Sorts(int first, int count, bool descending) =>

@@ -4,6 +4,7 @@ using Dynamo.Core.Linearizable;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
+using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.World;
 
@@ -25,8 +26,10 @@ internal static class BucketMutations
                     .Tell(new PatchBucket(patch with { Values = patch.Values.Remove("feed"), Sites = null, IfVersion = null }),
                         ActorRefs.Nobody);
                 return message;
-            case (WireMutation.PatchesWriteBack, ClusterDirectory { State: var state } directory):
-                return directory with { State = state with { Header = state.Header with { Level = FeatureLevel.V080 } } };
+            // The slow command has read the options before the TTL was changed.
+            case (WireMutation.PatchesWriteBack, PatchBucket { Patch: var patch } order) when patch.Values.ContainsKey("warn-siblings"):
+                var read = patch.Over(process.World.Cluster!.Shape.Default with { TtlMs = (long)(Workload.BriefTtl * 1000) });
+                return order with { Patch = patch.With(read) with { IfVersion = null } };
             case (WireMutation.PromisesDoNotBind, Votes votes):
                 return new Votes([.. votes.All.Select(vote => vote.Kind == VoteKind.Outbid ? Vote.InFavour : vote)]);
             case (WireMutation.ProposalsNotAdopted, Votes votes):

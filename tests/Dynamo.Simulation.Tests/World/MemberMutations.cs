@@ -1,5 +1,9 @@
 using System.Collections.Immutable;
+using Akka.Actor;
+using Dynamo.Actors.Membership;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
@@ -11,10 +15,23 @@ internal static class MemberMutations
     public static object Apply(WireMutation mutation, object message) => (mutation, message) switch
     {
         (_, GossipDelta delta) => delta with { Difference = Apply(mutation, delta.Difference) },
-        (WireMutation.RemovalsDiscardMoves, ClusterDirectory { State: var state } directory) =>
-            directory with { State = state with { Header = state.Header with { Level = FeatureLevel.V0100 } } },
         _ => message,
     };
+
+    /// <summary>Has the node commit a removal as if no plan were in progress.</summary>
+    public static object DiscardMoves(SimNode node, object commit)
+    {
+        if (node.State.Ring.IsSettled) return commit;
+        var change = new ChangeState(state =>
+        {
+            var (ring, defaults) = (state.Ring, BucketOptions.Default);
+            var serving = new HashRing(ring.Epoch, ring.Serving.Owners);
+            var settled = state with { Ring = new RingVersion(HashRing.None, serving, ring.PlanId, ring.Standings) };
+            return RingPlan.Of(settled, defaults, _ => true).Commit(settled, node.Id, _ => true);
+        });
+        NodePaths.GossiperAt(node.Process.System!, node.Address).Tell(change, ActorRefs.Nobody);
+        return new StageChange(node.Id, ChangeKind.None, null);
+    }
 
     private static ClusterState Apply(WireMutation mutation, ClusterState difference) => mutation switch
     {

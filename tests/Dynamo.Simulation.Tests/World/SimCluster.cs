@@ -19,12 +19,6 @@ namespace Dynamo.Simulation.Tests.World;
 /// <summary>The options of a simulated cluster.</summary>
 public sealed record SimOptions(int Nodes = 5, int Spares = 0, int Partitions = 16, bool SyncsCommits = true, StorageMutation Mutation = StorageMutation.None, string Overrides = "")
 {
-    /// <summary>The settings of a cluster that was founded at the oldest feature level, and holds it.</summary>
-    public const string OldestLevel = "dynamo.cluster.hold-feature-level = on\nsim.founding-level = V050\n";
-
-    /// <summary>The same for feature level 0.11.0.</summary>
-    public const string Level0110 = "dynamo.cluster.hold-feature-level = on\nsim.founding-level = V0110\n";
-
     /// <summary>dynamo.background.rate. Low, so that moves of a few keys last long enough to meet faults.</summary>
     public string MoveRate { get; init; } = "64KiB";
 
@@ -145,12 +139,7 @@ public sealed class SimCluster : IDisposable
                 + "\n" + node.Overrides);
         var settings = DynamoSettings.From(given);
         var system = node.Process.Start(given.WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback));
-        var isFirstStart = node.Engine is null;
         node.Engine = new SimEngine(node.Process, node.Disk, _options.SyncsCommits);
-        var founders = settings.Cluster.Founders;
-        if (isFirstStart && founders.Contains(node.Id)
-            && Enum.TryParse<FeatureLevel>(given.GetString("sim.founding-level"), out var level))
-            Finish(OldFounding.SaveAsync(node.Engine, founders, Shape.Partitions, Shape.Default.Quorum.N, level));
         node.RequestTimeout = settings.Request.Timeout;
         node.HadTrees |= node.Engine.LoadTrees() is not null;
         node.Root = DynamoNode.Start(system, settings, node.Engine, () => _options.Processors);

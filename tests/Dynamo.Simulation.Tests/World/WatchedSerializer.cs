@@ -87,6 +87,8 @@ internal sealed class WatchedSerializer : SerializerWithStringManifest, IDirectS
         _world.Arrived?.Invoke(_process, message);
         if (message is KeyStatesRequest asked) _lastAsked = asked;
         message = MemberMutations.Apply(_world.Mutation, message);
+        if (_world.Mutation == WireMutation.RemovalsDiscardMoves && message is CommitPlan)
+            message = MemberMutations.DiscardMoves(Own()!, message);
         message = HistoryMutations.Apply(_world, message);
         message = JournalMutations.Apply(_world.Mutation, message);
         message = BucketMutations.Apply(_process, _feeds.Received(message));

@@ -323,7 +323,7 @@ public enum WireMutation
     /// <summary>can-stop sees no change of N.</summary>
     StopsIgnoreMoves,
 
-    /// <summary>A command sends all options as it has read them, as below feature level 0.9.0.</summary>
+    /// <summary>A command sends all options as it has read them.</summary>
     PatchesWriteBack,
 
     /// <summary>A small ring's plan loses its mark, so that joining nodes count as primaries at once.</summary>
@@ -358,7 +358,7 @@ public enum WireMutation
     /// <summary>The start of a late founder counts as a possible loss, although no other store has lost anything.</summary>
     LateFoundersCountAsLost,
 
-    /// <summary>Only the collector of a link's proofs knows which partitions are proven, as below feature level 0.10.0.</summary>
+    /// <summary>Only the collector of a link's proofs knows which partitions are proven.</summary>
     ProofsNotShared,
 
     /// <summary>A drop does not tell the node which bucket it is about to empty.</summary>
@@ -370,7 +370,7 @@ public enum WireMutation
     /// <summary>A joining node gives a refill none of its keys.</summary>
     RefillsSkipIncoming,
 
-    /// <summary>A removal ignores the plan that it overtakes, as below feature level 0.11.0.</summary>
+    /// <summary>A removal ignores the plan that it overtakes.</summary>
     RemovalsDiscardMoves,
 
     /// <summary>The notice of a stopping node does not reach its peers.</summary>

@@ -29,7 +29,6 @@ internal sealed class SteppedStore(string engine, string folder) : IDisposable
                 HasCheapSeeks = true,
             },
             writer => new Driver(_writer = writer));
-        Store.UseFeatureLevel(FeatureLevel.V090);
     }
 
     /// <summary>Runs one health check, and any repair that the check starts.</summary>
