@@ -8,7 +8,6 @@ using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Linearizable;
-using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;

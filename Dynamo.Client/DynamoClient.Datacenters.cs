@@ -1,7 +1,5 @@
 using Dynamo.Client.Proxy;
 using Dynamo.Core.Calls;
-using Dynamo.Core.Errors;
-using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;

@@ -3,7 +3,6 @@ using Akka.Configuration;
 using Dynamo.Client.DataTypes;
 using Dynamo.Client.Proxy;
 using Dynamo.Client.Telemetry;
-using Dynamo.Core.Errors;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;

@@ -1,6 +1,6 @@
 using System.Net;
 using Akka.Configuration;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Gossip;
 using Dynamo.Remoting;
 
 namespace Dynamo.Hosting;

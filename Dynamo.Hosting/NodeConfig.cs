@@ -2,6 +2,7 @@ using Akka.Configuration;
 using Dynamo.Actors.Node;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Hosting.Hocon;
 using Dynamo.Protocol;

@@ -8,6 +8,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Http.Requests;
 using Dynamo.Http.Server;

@@ -4,7 +4,7 @@ using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Gossip;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 

@@ -2,6 +2,7 @@ using Dynamo.Core.Calls;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Linearizable;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;

@@ -1,5 +1,4 @@
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Errors;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Linearizable;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Actors.Coordinator;

@@ -5,6 +5,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;

@@ -3,6 +3,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 using Dynamo.Remoting;

@@ -7,7 +7,7 @@ using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;

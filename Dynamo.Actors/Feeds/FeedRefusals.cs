@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Links;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;

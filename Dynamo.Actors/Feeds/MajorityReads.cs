@@ -4,7 +4,6 @@ using Akka.Actor;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Feeds;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;

@@ -5,7 +5,6 @@ using Dynamo.Actors.Access;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Backup;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Tombstones;
 using Dynamo.Protocol;

@@ -4,6 +4,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Clocks;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 

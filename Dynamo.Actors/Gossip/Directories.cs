@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 

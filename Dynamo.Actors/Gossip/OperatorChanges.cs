@@ -1,6 +1,7 @@
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
+using Dynamo.Core.Planning;
 using Dynamo.Core.Replicas;
 using Dynamo.Protocol;
 

@@ -7,6 +7,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Core.Disasters;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Disasters;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;

@@ -1,5 +1,6 @@
 using Akka.Event;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Background;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 
 namespace Dynamo.Actors.Gossip;

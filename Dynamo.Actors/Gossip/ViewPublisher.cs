@@ -3,7 +3,6 @@ using Akka.Actor;
 using Dynamo.Actors.Access;
 using Dynamo.Actors.Membership;
 using Dynamo.Core.Gossip;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Protocol;
 

@@ -1,6 +1,6 @@
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Actors.Indexes;

@@ -1,4 +1,3 @@
-using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;

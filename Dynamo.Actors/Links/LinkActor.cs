@@ -10,6 +10,7 @@ using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 

@@ -1,5 +1,5 @@
 using Dynamo.Core.Links;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Reaper;
 using Dynamo.Core.Links;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;

@@ -10,6 +10,7 @@ using Dynamo.Actors.Storage;
 using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;

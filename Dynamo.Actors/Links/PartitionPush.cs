@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Dynamo.Actors.Storage;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Links;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;

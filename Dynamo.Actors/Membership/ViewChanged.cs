@@ -1,5 +1,5 @@
 using Dynamo.Core.Clocks;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Tombstones;
 
 namespace Dynamo.Actors.Membership;

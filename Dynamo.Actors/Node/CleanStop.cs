@@ -2,7 +2,7 @@ using Akka.Actor;
 using Dynamo.Actors.AntiEntropy;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Links;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Node;

@@ -4,7 +4,6 @@ using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Links;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;

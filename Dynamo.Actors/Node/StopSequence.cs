@@ -5,7 +5,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Links;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Node;

@@ -1,8 +1,8 @@
 using Akka.Actor;
-using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Membership;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Node;

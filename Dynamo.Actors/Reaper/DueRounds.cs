@@ -5,6 +5,7 @@ using Dynamo.Core.Calls;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Linearizable;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;

@@ -5,7 +5,6 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Wire;
 

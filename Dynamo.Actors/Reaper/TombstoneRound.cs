@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Links;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Tombstones;
 using Dynamo.Core.Versioning;

@@ -4,7 +4,7 @@ using Akka.Cluster.Tools.Client.Serialization;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Event;
 using Dynamo.Actors.Membership;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Receptionist;

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Configuration;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Gossip;
 
 namespace Dynamo.Actors.Settings;
 

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;

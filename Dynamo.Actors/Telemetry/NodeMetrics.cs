@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Gossip;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Telemetry;

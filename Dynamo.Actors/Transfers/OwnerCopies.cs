@@ -3,7 +3,7 @@ using Akka.Actor;
 using Dynamo.Actors.Background;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Transfers;

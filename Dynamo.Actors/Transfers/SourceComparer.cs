@@ -1,9 +1,8 @@
 using Akka.Actor;
 using Dynamo.Actors.AntiEntropy;
 using Dynamo.Actors.Settings;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
-using Dynamo.Core.Storage;
 using Dynamo.Core.Transfers;
 using Dynamo.Protocol;
 

@@ -1,4 +1,3 @@
-using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;

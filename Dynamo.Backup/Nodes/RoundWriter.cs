@@ -3,7 +3,7 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Linearizable;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Protocol;
 
 namespace Dynamo.Backup.Nodes;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Dynamo.Cli.Options;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Cli.Bench;

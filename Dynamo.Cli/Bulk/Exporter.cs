@@ -1,4 +1,3 @@
-using Dynamo.Cli.Shared;
 using Dynamo.Client;
 
 namespace Dynamo.Cli.Bulk;

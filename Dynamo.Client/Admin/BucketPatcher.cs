@@ -1,7 +1,5 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Commands;
-using Dynamo.Core.Errors;
-using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;

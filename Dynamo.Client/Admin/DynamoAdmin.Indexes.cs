@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Client.Indexes;
 using Dynamo.Core.Indexes;
-using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;

@@ -1,5 +1,4 @@
 using Dynamo.Core.Losses;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 

@@ -1,5 +1,6 @@
 using Dynamo.Core.Commands;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 

@@ -1,6 +1,4 @@
 using Dynamo.Core.Commands;
-using Dynamo.Core.Membership;
-using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 

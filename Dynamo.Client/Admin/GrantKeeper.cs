@@ -1,6 +1,5 @@
 using Dynamo.Core.Access;
 using Dynamo.Core.Commands;
-using Dynamo.Core.Errors;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;

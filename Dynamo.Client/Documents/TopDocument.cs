@@ -1,7 +1,5 @@
 using Dynamo.Client.Admin;
-using Dynamo.Core.Errors;
 using Dynamo.Core.Measurement;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 

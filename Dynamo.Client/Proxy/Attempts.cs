@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 using Dynamo.Remoting;

@@ -3,8 +3,6 @@ using Akka.Event;
 using Akka.Remote;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
-using Dynamo.Core.Errors;
-using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;

@@ -1,5 +1,4 @@
 using Dynamo.Core.Feeds;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 

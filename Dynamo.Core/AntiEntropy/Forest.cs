@@ -1,7 +1,6 @@
 using System.Numerics;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
-using Dynamo.Core.Versioning;
 
 namespace Dynamo.Core.AntiEntropy;
 

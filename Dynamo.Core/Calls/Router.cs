@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Calls;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;

@@ -1,4 +1,4 @@
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>From where an address leads to its node, as far as its text says.</summary>
 internal enum AddressReach

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>The reason why a node does not gossip with another.</summary>
 internal enum Refusal : byte

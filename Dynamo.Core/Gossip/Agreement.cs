@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>One of the settings that nodes compare, with its value as text.</summary>
 internal readonly record struct AgreedSetting(string Key, string Value);

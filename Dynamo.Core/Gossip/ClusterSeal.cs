@@ -1,10 +1,11 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>
 /// The seal of a node's gossip: the first 8 bytes of an HMAC-SHA256 over its cluster, name and incarnation under `dynamo.cluster.secret`. Nodes with the same

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>One entry of a digest: a node's knowledge of a member, hashed to 8 bytes.</summary>
 internal readonly record struct MemberMark(NodeId Id, ulong Mark);

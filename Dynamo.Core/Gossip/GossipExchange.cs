@@ -1,6 +1,7 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>One node's side of gossip exchanges: hashes first, then marks, then only the differences. Marks and differences are bounded in bytes.</summary>
 /// <param name="isNew">This node's store knows of no earlier life of the node.</param>

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>Chooses the peers of each gossip round (section 4.8 of the paper), and notes which did not answer.</summary>
 internal sealed class GossipRounds(TimeSpan interval, ImmutableArray<NodeAddress> seeds, Random random)

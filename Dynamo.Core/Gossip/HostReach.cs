@@ -1,6 +1,7 @@
 using System.Net;
+using Dynamo.Core.Membership;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>Whether nodes can reach each other by the addresses that they are known by.</summary>
 internal static class HostReach

@@ -1,6 +1,7 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>The successive member names of a machine whose own name is fixed: n, n.2, n.3, …</summary>
 internal static class NameGenerations

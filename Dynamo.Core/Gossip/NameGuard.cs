@@ -1,6 +1,7 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>What becomes of a node's message.</summary>
 internal enum NameVerdict

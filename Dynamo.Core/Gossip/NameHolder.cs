@@ -1,4 +1,6 @@
-namespace Dynamo.Core.Membership;
+using Dynamo.Core.Membership;
+
+namespace Dynamo.Core.Gossip;
 
 /// <summary>How well founded a node's claim to its name is.</summary>
 internal enum NameClaim : byte

@@ -1,4 +1,6 @@
-namespace Dynamo.Core.Membership;
+using Dynamo.Core.Membership;
+
+namespace Dynamo.Core.Gossip;
 
 /// <summary>A node's own entry in the cluster's state.</summary>
 internal static class OwnMember

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>Chooses a node's gossip peers among the members that are not gone.</summary>
 internal static class PeerChoice

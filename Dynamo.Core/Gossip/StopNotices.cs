@@ -1,4 +1,5 @@
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Gossip;

@@ -2,7 +2,6 @@ using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using System.Text;
 using Dynamo.Core.Feeds;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Linearizable;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Gossip;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 

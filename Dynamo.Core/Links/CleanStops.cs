@@ -1,5 +1,6 @@
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Links;

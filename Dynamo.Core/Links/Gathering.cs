@@ -6,7 +6,7 @@ namespace Dynamo.Core.Links;
 /// The first step of a proof: each member reports that every write from before the start is on a primary. Under a
 /// settled layout the members may do so one by one, as they come up.
 /// </summary>
-/// <param name="layout">The <see cref="Membership.Placement.SettledId"/>.</param>
+/// <param name="layout">The <c>Placement.SettledId</c>.</param>
 /// <param name="excused">See <see cref="CleanStops.Excused"/>.</param>
 internal sealed class Gathering(TimeSpan start, uint layout, NodeId? excused, IEnumerable<NodeId> members)
 {

@@ -1,6 +1,5 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Quorum;
 
 namespace Dynamo.Core.Links;
 

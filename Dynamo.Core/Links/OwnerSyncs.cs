@@ -7,7 +7,7 @@ namespace Dynamo.Core.Links;
 /// The other owners with which a first owner has synced its partitions, and for which proof. Under one settled layout no
 /// write moves, so the owners may take part one by one, as they come up.
 /// </summary>
-/// <param name="Layout">The <see cref="Membership.Placement.SettledId"/>.</param>
+/// <param name="Layout">The <c>Placement.SettledId</c>.</param>
 /// <param name="Store">Of the first owner.</param>
 internal sealed record OwnerSyncs(uint Layout, StoreId Store)
 {

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Gossip;
 
 namespace Dynamo.Core.Links;
 

@@ -1,4 +1,3 @@
-using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 

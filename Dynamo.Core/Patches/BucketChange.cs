@@ -1,7 +1,8 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Links;
+using Dynamo.Core.Membership;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Patches;
 
 /// <summary>An operator's change of a bucket's options.</summary>
 internal static class BucketChange

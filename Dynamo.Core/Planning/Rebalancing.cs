@@ -1,5 +1,6 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Planning;

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Planning;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Planning;
 
 /// <summary>A change of the ring that cannot be staged or committed; the message says why and what to do.</summary>
 internal sealed class PlanException(string message) : Exception(message);

@@ -1,9 +1,10 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Losses;
-using Dynamo.Core.Planning;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Planning;
 
 /// <summary>Checks and carries out an operator's staging and commits.</summary>
 internal static class Staging

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Replicas;
 
 /// <summary>One node's view of the cluster: the agreed state, and the nodes that it believes down now.</summary>
 internal sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashSet<NodeId> Unreachable)

@@ -1,4 +1,4 @@
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Replicas;
 
 /// <summary>Why a node copies a partition from its peers.</summary>
 internal enum FillCause

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Replicas;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Replicas;
 
 /// <summary>
 /// Says which nodes hold a key or a partition, under each bucket's N and any change in progress

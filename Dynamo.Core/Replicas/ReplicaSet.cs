@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Replicas;
 
 /// <summary>The nodes that are read and written for one bucket's keys in one partition. Made by <see cref="Placement"/>.</summary>
 internal readonly struct ReplicaSet

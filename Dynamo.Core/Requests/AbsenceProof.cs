@@ -1,5 +1,5 @@
-using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Versioning;
 
 namespace Dynamo.Core.Requests;

@@ -1,5 +1,5 @@
-using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
+using Dynamo.Core.Replicas;
 
 namespace Dynamo.Core.Requests;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;

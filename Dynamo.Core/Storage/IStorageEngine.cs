@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 

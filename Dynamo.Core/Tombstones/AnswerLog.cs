@@ -15,7 +15,7 @@ internal sealed record AnswerLog(long Founding, ImmutableArray<(long Call, long 
 
     public static readonly AnswerLog Empty = new(0, [], IsTrusted: false);
 
-    /// <summary>The <see cref="Membership.Placement.SettledId"/> at the last answer.</summary>
+    /// <summary>The <c>Placement.SettledId</c> at the last answer.</summary>
     public uint Layout { get; init; }
 
     /// <summary>The first of the successive calls that this store has answered under that layout.</summary>

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
-using Dynamo.Core.Versioning;
 
 namespace Dynamo.Core.Transfers;
 

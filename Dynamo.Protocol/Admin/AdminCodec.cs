@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Measurement;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Dynamo.Core.Buckets;
 using Dynamo.Core.Measurement;
 using Dynamo.Core.Ring;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Wire;

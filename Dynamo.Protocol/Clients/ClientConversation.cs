@@ -3,6 +3,7 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
 using Dynamo.Core.DataTypes;
 using Dynamo.Core.Errors;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;

@@ -29,7 +29,7 @@ internal sealed record ProofQuery(long AgeMs, NodeId? Excused) : IWireMessage
 {
     public const int MaxAgeMs = 1 << 29;
 
-    /// <summary>Unless 0, another <see cref="Placement.SettledId"/> and stray copies count as hints.</summary>
+    /// <summary>Unless 0, another <c>Placement.SettledId</c> and stray copies count as hints.</summary>
     public uint Layout { get; init; }
 }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.FailureDetection;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Wire;
 

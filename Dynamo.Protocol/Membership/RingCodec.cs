@@ -1,5 +1,4 @@
 using Dynamo.Core.Membership;
-using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 

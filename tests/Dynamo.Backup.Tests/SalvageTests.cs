@@ -2,7 +2,6 @@ using System.Text;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Restore;
 using Dynamo.Backup.Salvage;
-using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;

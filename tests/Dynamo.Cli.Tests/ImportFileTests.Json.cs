@@ -110,7 +110,7 @@ public sealed partial class ImportFileTests
     public void An_array_in_a_legacy_encoding_needs_its_name()
     {
         var file = Encoding.Latin1.GetBytes("""[{"id":"é"}]""");
-        Assert.StartsWith("1: not valid utf-8", Read(file, ById)[0]);
+        Assert.Contains("not valid utf-8", Assert.Throws<InvalidDataException>(() => Read(file, ById)).Message);
         Assert.StartsWith("é=", Read(file, ById, Encoding.Latin1)[0]);
     }
 

@@ -6,6 +6,7 @@ using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Membership;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 using Dynamo.Tests.Support;

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 using Dynamo.Tests.Support;

@@ -32,7 +32,7 @@ public sealed class FolderTests
     [MemberData(nameof(Projects))]
     public void A_file_s_namespace_is_its_folder(string project) =>
         Assert.All(
-            Repository.SourcesOf(project).Where(source => source is { Namespace: not null, KeepsReleasedNamespace: false }),
+            Repository.SourcesOf(project).Where(source => source.Namespace is not null),
             source => Assert.Equal(OneNamespace.Contains(project) ? project : source.Folder, source.Namespace));
 
     [Theory]

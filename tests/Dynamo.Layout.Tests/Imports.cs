@@ -13,8 +13,6 @@ internal sealed class Imports
         var folders = sources.Select(s => s.Folder).ToHashSet(StringComparer.Ordinal);
         var types = sources.ToLookup(s => s.Folder, s => s.Types, StringComparer.Ordinal).ToDictionary(f => f.Key, f => f.SelectMany(t => t).ToHashSet(StringComparer.Ordinal), StringComparer.Ordinal);
         foreach (var folder in folders) _of[folder] = new SortedSet<string>(StringComparer.Ordinal);
-        var moved = sources.Where(s => s.KeepsReleasedNamespace).SelectMany(s => s.Types, (home, type) => (home, type))
-            .ToLookup(pair => pair.type, pair => pair.home, StringComparer.Ordinal);
         foreach (var source in sources)
         {
             var around = AndAround(source.Folder).Skip(1).Where(folders.Contains).ToArray();
@@ -23,8 +21,6 @@ internal sealed class Imports
                 if (AndAround(word).FirstOrDefault(folders.Contains) is { } named) Add(source.Folder, named);
                 var first = word.Split('.')[0];
                 foreach (var outer in around.Where(outer => types[outer].Contains(first))) Add(source.Folder, outer);
-                foreach (var home in moved[first].Where(home => source.Text.Contains($" {home.Namespace};", StringComparison.Ordinal)))
-                    Add(source.Folder, home.Folder);
             }
         }
     }

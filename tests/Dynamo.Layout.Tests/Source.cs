@@ -11,10 +11,6 @@ internal sealed partial record Source(string Folder, string Text)
     /// <summary>The types that it declares.</summary>
     public IEnumerable<string> Types => Declaration().Matches(Text).Select(m => m.Groups[1].Value);
 
-    /// <summary>A released public type keeps its namespace wherever its file goes.</summary>
-    public bool KeepsReleasedNamespace =>
-        Namespace == "Dynamo.Core.Membership" && Namespace != Folder && Text.Contains("\npublic ", StringComparison.Ordinal);
-
     public IEnumerable<string> Words => Word().Matches(Text).Select(m => m.Value);
 
     public static Source Of(string folder, string text) => new(folder, Comment().Replace(PlainString().Replace(text, "\"\""), ""));

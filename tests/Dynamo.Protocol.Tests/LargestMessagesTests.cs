@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Protocol.Tests;

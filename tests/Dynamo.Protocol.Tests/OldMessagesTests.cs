@@ -40,14 +40,6 @@ public sealed class OldMessagesTests(SerializerFixture fixture) : SerializerTest
         Assert.True(early.Length == 0, $"{last} does not read {string.Join(", ", early)}, so its nodes could not share a ring with today's. Read the new form in this version, and write it in the next.");
     }
 
-    [Fact]
-    public void The_last_version_s_gossip_is_not_refused()
-    {
-        var (_, manifest, hex) = LinesOf(Versions.All[^1]).Single(l => l.Name == "heartbeat");
-        var from = ((Heartbeat)Serialization.Deserialize(Convert.FromHexString(hex), DynamoSerializer.SerializerId, manifest)).From;
-        Assert.True(from.Protocol >= (int)NodeProtocol.OldestMixed, "an upgrade from the last version would need a stop of the whole cluster");
-    }
-
     [WritesVersionFact]
     public void Writes_the_messages_of_this_version() => File.WriteAllLines(Versions.New(Messages),
     [

@@ -1,6 +1,5 @@
 using Dynamo.Cluster.Tests;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Storage.Backend;

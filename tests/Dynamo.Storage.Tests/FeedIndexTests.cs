@@ -14,7 +14,19 @@ public sealed class FeedIndexTests
     private static readonly KeyPrefix All = new([]);
 
     [Fact]
-    public async Task A_feed_raises_the_format_and_its_positions_survive_a_crash_but_not_a_copy()
+    public async Task A_feed_raises_the_format()
+    {
+        using var folder = new StoreFolder { Engine = "sqlite" };
+        using var store = folder.Open();
+        await store.StoreAsync([Put("a")]);
+        Assert.Equal(5, FormatMarker.Read(folder.At("store.db")));
+        await store.BuildFeedAsync();
+        await Task.Yield();
+        Assert.Equal(6, FormatMarker.Read(folder.At("store.db")));
+    }
+
+    [Fact]
+    public async Task A_feed_s_positions_survive_a_crash_but_not_a_copy()
     {
         using var folder = new StoreFolder();
         FeedPosition position;
@@ -22,10 +34,8 @@ public sealed class FeedIndexTests
         using (var store = folder.Open())
         {
             await store.StoreAsync([Put("a")]);
-            Assert.Equal(5, FormatMarker.Read(folder.At("store.db")));
             await store.BuildFeedAsync();
             await Task.Yield();
-            Assert.Equal(6, FormatMarker.Read(folder.At("store.db")));
             position = store.Feeds.Read(Bucket, default, All, 10)!.To;
             await store.StoreAsync([Put("b")]);
             crashed = folder.CrashCopy();

@@ -1,5 +1,4 @@
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Storage.Backend;

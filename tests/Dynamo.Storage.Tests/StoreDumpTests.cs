@@ -1,7 +1,6 @@
 using Dynamo.Cluster.Tests;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;

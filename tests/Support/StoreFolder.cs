@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;
 using Dynamo.Storage;
 using Dynamo.Storage.Sqlite;

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Dynamo.Bench.Processes;
 using Dynamo.Bench.Product;
 using Dynamo.Bench.Rivals;
 

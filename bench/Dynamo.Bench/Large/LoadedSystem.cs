@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Data.Common;
 using System.Diagnostics;
 using dotnet_etcd;
-using Dynamo.Bench.Processes;
 using Dynamo.Bench.Rivals;
 using Dynamo.Cli.Bench;
 using Dynamo.Client;

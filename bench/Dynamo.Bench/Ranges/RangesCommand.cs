@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Dynamo.Bench.Large;
-using Dynamo.Bench.Processes;
 
 namespace Dynamo.Bench.Ranges;
 

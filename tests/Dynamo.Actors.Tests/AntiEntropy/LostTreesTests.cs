@@ -6,6 +6,7 @@ using Dynamo.Actors.Tests.Storage;
 using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -78,7 +79,7 @@ public sealed class LostTreesTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<
             for (var i = 0; !stop.IsCancellationRequested; i++) await engine.WriteAsync([WriteOf(i % Keys, timestampMs: 2 + i)]);
         });
         actor.Tell(new ViewChanged(new ClusterView(Given.N1, Given.State(Given.Member(Given.N1, new NodeAddress("localhost", 1))).WithRing(Partitions), []), 1));
-        this.AwaitTrees(actor, Partitions - 1);
+        this.AwaitTrees(actor, Partitions - 1, split: Partitions);
         await stop.CancelAsync();
         await writing;
 
@@ -86,7 +87,7 @@ public sealed class LostTreesTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<
         expected.Scanned([.. engine.Scan(new Token(0), new Token(ulong.MaxValue), null, Keys).Select(r => (r.Key, r.Record.Digest(r.Key)))]);
         for (var partition = 0; partition < Partitions; partition++)
         {
-            actor.Tell(new TreeNodes(partition, 0, [0]), TestActor);
+            actor.Tell(new SplitTreeRequest(Partitions, new TreeNodes(partition, 0, [0])), TestActor);
             Assert.Equal(expected.Children(partition, 0, 0), ExpectMsg<TreeHashes>(Given.Long).Hashes);
         }
     }

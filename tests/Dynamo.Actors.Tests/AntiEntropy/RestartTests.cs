@@ -4,6 +4,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Tests.Storage;
 using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 using Dynamo.Storage.Memory;

@@ -7,6 +7,7 @@ using Dynamo.Actors.Storage;
 using Dynamo.Actors.Tests.Storage;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;

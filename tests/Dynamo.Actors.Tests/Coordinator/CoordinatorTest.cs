@@ -9,6 +9,7 @@ using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;

@@ -1,5 +1,4 @@
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;

@@ -1,5 +1,6 @@
 using Dynamo.Actors.Gossip;
 using Dynamo.Core.FailureDetection;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Tests.Support;

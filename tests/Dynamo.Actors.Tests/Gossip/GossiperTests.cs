@@ -7,6 +7,7 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;

@@ -3,6 +3,7 @@ using Akka.Event;
 using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Membership;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;

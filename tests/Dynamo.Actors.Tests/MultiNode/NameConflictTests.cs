@@ -5,8 +5,6 @@ using Dynamo.Actors.Telemetry;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Ring;
-using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Storage.Memory;
 using Dynamo.Testing;

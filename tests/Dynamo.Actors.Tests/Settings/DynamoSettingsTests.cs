@@ -147,7 +147,7 @@ public class DynamoSettingsTests
     [Theory]
     [InlineData("dynamo.storage.engin = sqlite", "dynamo.storage.engin is not a setting: did you mean 'engine'?")]
     [InlineData("dynamo.Storage.engine = sqlite", "dynamo.Storage is not a setting: did you mean 'storage'?")]
-    [InlineData("dynamo.storage.path = x", "dynamo.storage.path is not a setting: expected one of commit-bytes, commit-writes, compaction-rate, data-dir, durability, engine, queue-bytes, queue-writes, recent-bytes")]
+    [InlineData("dynamo.storage.path = x", "dynamo.storage.path is not a setting: expected one of commit-bytes, commit-writes, compaction-rate, data-dir, durability, engine, queue-bytes, queue-writes")]
     [InlineData("dynamo.limits.key_bytes = 1", "dynamo.limits.key_bytes is not a setting: did you mean 'key-bytes'?")]
     [InlineData("dynamo.quorum { n = 3 }", "dynamo.quorum is not a setting: expected one of anti-entropy, b")]
     [InlineData("dynamo.storage = sqlite", "dynamo.storage is a section: expected dynamo.storage { … }")]

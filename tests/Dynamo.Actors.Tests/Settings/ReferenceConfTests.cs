@@ -1,3 +1,4 @@
+using System.Reflection;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using Dynamo.Actors.Settings;
@@ -104,7 +105,12 @@ public class ReferenceConfTests
     {
         Assert.True(Others.TryGetValue(key, out var value), $"{key} has no line in this test");
         var (plain, changed) = (Given.Settings(), Given.Settings($"dynamo.{key} = {value}"));
-        Assert.NotEqual(Shown.Of(plain), Shown.Of(changed));
+        Assert.NotEqual(Described(plain), Described(changed));
+
+        static string Described(DynamoSettings settings) => Shown.Of(
+            from property in typeof(DynamoSettings).GetProperties(BindingFlags.NonPublic | BindingFlags.Instance)
+            where property.PropertyType != typeof(Type)
+            select property.GetValue(settings));
     }
 
     [Fact]

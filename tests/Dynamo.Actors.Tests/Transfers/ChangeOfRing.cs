@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Dynamo.Actors.Membership;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Tests.Support;
 

@@ -4,6 +4,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;

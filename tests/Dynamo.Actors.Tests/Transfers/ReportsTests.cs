@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Transfers;
 using Dynamo.Protocol;

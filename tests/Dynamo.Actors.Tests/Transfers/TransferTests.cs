@@ -9,6 +9,7 @@ using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Background;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Transfers;
@@ -212,6 +213,13 @@ public sealed class TransferTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
     {
         var probe = CreateTestProbe();
         _peers[node].Play(NodePaths.Transfers, probe);
+        var refill = CreateTestProbe();
+        refill.SetAutoPilot(new DelegateAutoPilot((sender, _) =>
+        {
+            sender.Tell(new GapsReport(default, StoreGaps.None));
+            return AutoPilot.KeepRunning;
+        }));
+        _peers[node].Play(NodePaths.Refill, refill);
         return probe;
     }
 

@@ -13,7 +13,6 @@ internal static class PublicCalls
     public static readonly Dictionary<string, string> Excused = new()
     {
         ["DynamoAdmin"] = "It reads and writes no key for its caller.",
-        ["AdminCompatibility"] = "It extends DynamoAdmin.",
         ["DynamoSchema"] = "It sets up buckets.",
         ["DynamoIndex`1"] = "A function index is a background job. It writes through the drawn calls.",
         ["DynamoBucket`1.UpdateOnceAsync"] = "It needs a document with a log. It makes the requests of UpdateIfAsync.",

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;

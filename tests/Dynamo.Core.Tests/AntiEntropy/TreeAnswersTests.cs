@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using static Dynamo.Core.Tests.AntiEntropy.Clusters;
 

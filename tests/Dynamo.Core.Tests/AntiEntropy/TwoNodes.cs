@@ -3,8 +3,8 @@ using System.Text;
 using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
-using Dynamo.Core.Storage;
 using Dynamo.Core.Tests.Requests;
 using Dynamo.Core.Versioning;
 

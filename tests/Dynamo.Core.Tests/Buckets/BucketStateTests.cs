@@ -1,5 +1,6 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
@@ -118,16 +119,14 @@ public sealed class BucketStateTests
     }
 
     [Fact]
-    public void A_linked_site_at_their_level_takes_the_registers_of_the_buckets_that_it_holds()
+    public void A_linked_site_takes_the_registers_of_the_buckets_that_it_holds()
     {
-        var west =
-            Current.With(new ClusterHeader(FeatureLevel.V090)).With(Linking.Scope(Current, "east", "local", ["east"]));
+        var west = Current.With(Linking.Scope(Current, "east", "local", ["east"]));
         NamedRegister shared = new("shared", "depth", new(2, "1")), local = shared with { Bucket = "local" };
 
         Assert.Equal(shared, Assert.Single(SharedRegisters.Of(west.With(shared).With(local), "east", "west")));
         Assert.Equal(west.With(shared), SharedRegisters.Adopt(
             west, "west", "east", [shared, local, shared with { Name = "a b" }]));
-        Assert.Equal(Current, SharedRegisters.Adopt(Current, "west", "east", [shared]));
     }
 
     [Fact]
@@ -139,7 +138,6 @@ public sealed class BucketStateTests
         AssertRefused("no bucket option 'colour'", Current, Whole with { Values = Whole.Values.Add("colour", 1) });
         AssertRefused("no conflict mode", Current, Whole with { Values = Whole.Values.SetItem("conflicts", 256) });
         AssertRefused("n must be", Current, Whole with { Values = Whole.Values.SetItem("n", (1L << 32) + 3) });
-        AssertRefused("stale reads need", ClusterState.Empty, Whole with { Sites = null });
 
         static void AssertRefused(string reason, ClusterState before, BucketPatch patch)
         {

@@ -1,5 +1,5 @@
 using Dynamo.Core.Disasters;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Planning;
 
 namespace Dynamo.Core.Tests.Disasters;

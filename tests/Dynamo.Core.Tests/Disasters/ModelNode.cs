@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Disasters;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Migration;
 using Dynamo.Core.Ring;

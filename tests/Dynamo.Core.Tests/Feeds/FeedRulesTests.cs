@@ -3,6 +3,7 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;

@@ -5,7 +5,7 @@ namespace Dynamo.Core.Tests.Indexes;
 
 public sealed class FormerNamesTests
 {
-    private static readonly ClusterState Founded = ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V0100));
+    private static readonly ClusterState Founded = ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V0130, 1));
 
     [Fact]
     public void The_entries_of_all_former_names_are_dead_but_not_those_of_the_present_one()

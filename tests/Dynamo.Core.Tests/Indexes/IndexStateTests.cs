@@ -40,14 +40,13 @@ public sealed class IndexStateTests
     }
 
     [Fact]
-    public void A_declaration_needs_its_level_room_and_an_ordinary_bucket()
+    public void A_declaration_needs_room_and_an_ordinary_bucket()
     {
         var full = Enumerable.Range(0, IndexChange.MaxIndexes)
             .Aggregate(Empty, (state, i) => Declare(state, "a", $"i{i}").State);
 
         Assert.Equal("bucket b: the limit of 100 indexes is reached", Declare(full, "a").Refused);
         Assert.Null(Declare(full, "other", "i7").Refused);
-        Assert.NotNull(Declare(ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V080)), "a").Refused);
         Assert.NotNull(Declare(Empty, "a", bucket: "indexes.east").Refused);
     }
 

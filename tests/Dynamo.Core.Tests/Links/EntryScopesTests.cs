@@ -11,11 +11,9 @@ public sealed class EntryScopesTests
         .With(LinkState.Empty.With("east", Active).With("west", Active));
 
     [Fact]
-    public void Entries_are_shared_and_kept_until_both_sites_have_the_level()
+    public void Entries_are_shared_and_kept_until_both_sites_confine_them()
     {
         var east = EntryScopes.Reconcile(Upgraded, "east");
-        var oldWest = east with { Header = new(FeatureLevel.V090) };
-        Assert.Same(oldWest, EntryScopes.Reconcile(oldWest, "west"));
         Assert.True(east.Links.Shares("east", "west", "indexes.east"));
         Assert.Empty(EntryScopes.Foreign(east, "east"));
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -16,15 +17,12 @@ public sealed class AdmissionTests
     // ---- strangers
 
     [Theory]
-    [InlineData("one", "secret", 2, null)]
-    [InlineData("two", "secret", 2, Refusal.OtherCluster)]
-    [InlineData("one", "another", 2, Refusal.OtherSecret)]
-    [InlineData("two", "another", 2, Refusal.OtherCluster)]
-    [InlineData("one", "secret", 1, Refusal.OtherProtocol)]
-    [InlineData("one", "another", 1, Refusal.OtherProtocol)]
-    [InlineData("one", "secret", 3, null)]
-    internal void A_peer_of_another_cluster_secret_or_an_old_protocol_is_refused(string cluster, string secret, int protocol, Refusal? refused) =>
-        Assert.Equal(refused, _admission.WhyNot(Origin(B, cluster, secret, protocol: protocol), isAnswer: true, Two));
+    [InlineData("one", "secret", null)]
+    [InlineData("two", "secret", Refusal.OtherCluster)]
+    [InlineData("one", "another", Refusal.OtherSecret)]
+    [InlineData("two", "another", Refusal.OtherCluster)]
+    internal void A_peer_of_another_cluster_or_secret_is_refused(string cluster, string secret, Refusal? refused) =>
+        Assert.Equal(refused, _admission.WhyNot(Origin(B, cluster, secret), isAnswer: true, Two));
 
     [Fact]
     public void A_gone_node_is_refused_except_its_answer_in_a_round()

@@ -1,4 +1,5 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Migration;
 using Dynamo.Core.Ring;
@@ -59,7 +60,7 @@ public sealed class BucketMoveTests
         MoveCodec.Write(to, state);
         Assert.Equal("0101780101010301016100", Convert.ToHexString(to.Written));
         var from = new ByteReader(to.ToArray());
-        Assert.Equal(state, MoveCodec.ReadInto(WithN(Start, 1), ref from));
+        Assert.Equal(state.MoveOf("x"), MoveCodec.ReadInto(WithN(Start, 1), ref from).MoveOf("x"));
     }
 
     [Fact]

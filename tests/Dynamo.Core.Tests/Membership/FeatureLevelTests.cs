@@ -1,6 +1,7 @@
 using Dynamo.Core.Calls;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 using static Dynamo.Core.Membership.FeatureLevel;

@@ -1,6 +1,10 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
+using Dynamo.Core.Planning;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Tests.Membership;

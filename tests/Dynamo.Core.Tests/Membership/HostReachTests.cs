@@ -1,3 +1,4 @@
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Core.Tests.Membership;

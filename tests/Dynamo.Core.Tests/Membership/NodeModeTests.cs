@@ -32,7 +32,7 @@ public sealed class NodeModeTests
     private string Adopt()
     {
         var self = Given.Member(Given.N1, new NodeAddress("n1", 1));
-        var marked = ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V0120)).With(self).With(CleanStops.MarkOf(self));
+        var marked = ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V0130, 1)).With(self).With(CleanStops.MarkOf(self));
 
         var (successor, state) = _mode.EndFormerStop(self, StopNotices.Give(marked, self.Id));
 

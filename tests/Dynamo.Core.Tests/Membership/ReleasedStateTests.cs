@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 
@@ -26,7 +28,8 @@ public sealed class ReleasedStateTests
                 StateCodec.Write(all, state);
                 SectionCodec.WriteTrailer(all, state);
                 all.Fixed64(GossipDigest.HashOf(state));
-                all.Fixed32(Placement.SettledId(state));
+                // A difference may lack the header, and is no state that a node holds.
+                all.Fixed32(state.Header.Level is null ? 0 : Placement.SettledId(state));
                 foreach (var digest in GossipDigest.MarksOf(state).Parts) all.Fixed64(digest);
                 all.Bool(state.Equals(one));
             }

@@ -1,6 +1,7 @@
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Tests.Support;
 

@@ -1,3 +1,4 @@
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Wire;
 
@@ -37,8 +38,4 @@ public sealed class TaggedEntriesTests
         Assert.NotEqual(later, Raised);
         Assert.Equal(GossipDigest.HashOf(Raised), GossipDigest.HashOf(later));
     }
-
-    [Fact]
-    public void A_state_below_the_level_takes_no_entries() => Assert.True(ClusterState.Empty
-        .With(new ClusterHeader(FeatureLevel.V070)).With(TaggedEntries.Empty.With(Unknown, "a", new(1))).Entries.IsEmpty);
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Tests.Transfers;

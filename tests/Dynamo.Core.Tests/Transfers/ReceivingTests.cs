@@ -1,5 +1,6 @@
 using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tests.Requests;

@@ -18,11 +18,10 @@ public sealed class ContextTokenTests
         Assert.True(sealedBytes.Length < 40, $"{sealedBytes.Length} bytes");
     }
 
-    /// <summary>As b3sum and the reference code of SipHash seal it: clients may hold contexts of both forms while a cluster is upgraded.</summary>
-    [Theory]
-    [InlineData("020103000000000000000101010400000000000000020700b334e7f308677562")]
-    [InlineData("030103000000000000000101010400000000000000020700fdcb77bf09b40e6b")]
-    public void A_context_of_each_form_opens(string token) => Assert.Equal(_context, _tokens.Open(Convert.FromHexString(token), Key));
+    /// <summary>As b3sum and the reference code of SipHash seal it.</summary>
+    [Fact]
+    public void A_released_context_opens() => Assert.Equal(
+        _context, _tokens.Open(Convert.FromHexString("030103000000000000000101010400000000000000020700fdcb77bf09b40e6b"), Key));
 
     /// <summary>Versions before 0.3 sealed the key and then the context, so that a part of either could be taken for the other's.</summary>
     [Fact]

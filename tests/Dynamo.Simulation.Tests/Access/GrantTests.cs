@@ -7,7 +7,6 @@ using Dynamo.Core.Access;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
-using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Access;

@@ -1,8 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
-using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.Swarm;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;

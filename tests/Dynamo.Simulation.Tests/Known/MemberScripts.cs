@@ -1,7 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Quorum;
 using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.Backups;
 using Dynamo.Simulation.Tests.Liveness;

@@ -4,7 +4,6 @@ using Dynamo.Core.Access;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Indexes;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;

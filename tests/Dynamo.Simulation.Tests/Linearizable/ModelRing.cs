@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Simulation.Tests.Linearizable;

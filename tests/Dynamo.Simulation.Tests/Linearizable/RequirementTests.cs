@@ -1,9 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Client.Typed;
 using Dynamo.Core.Errors;
-using Dynamo.Core.Membership;
 using Dynamo.Protocol;
-using Dynamo.Simulation.Tests.World;
 using static Dynamo.Simulation.Tests.Linearizable.LinearizableStage;
 
 namespace Dynamo.Simulation.Tests.Linearizable;

@@ -3,7 +3,6 @@ using Dynamo.Client.DataTypes;
 using Dynamo.Client.Sessions;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
-using Dynamo.Simulation.Tests.World;
 
 namespace Dynamo.Simulation.Tests.Links;
 

@@ -2,7 +2,6 @@ using Dynamo.Client;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
-using Dynamo.Simulation.Tests.World;
 
 namespace Dynamo.Simulation.Tests.Links;
 

@@ -1,5 +1,4 @@
 using Dynamo.Client;
-using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;

@@ -1,4 +1,5 @@
 using Dynamo.Core.Disasters;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Dynamo.Actors.Links;
 using Dynamo.Actors.Node;
 using Dynamo.Actors.Settings;
 using Dynamo.Client;
@@ -12,7 +11,6 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Wire;
 using Dynamo.Protocol;
-using Dynamo.Tests.Support;
 
 namespace Dynamo.Simulation.Tests.World;
 

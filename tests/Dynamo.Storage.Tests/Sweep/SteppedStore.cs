@@ -1,4 +1,3 @@
-using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;
 using Dynamo.Storage.Store;
 using Dynamo.Tests.Support;
