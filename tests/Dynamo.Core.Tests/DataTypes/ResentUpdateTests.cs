@@ -14,7 +14,7 @@ public sealed class ResentUpdateTests
     private static readonly RecordKey Key = new(StorageKey.Of("k"));
     private static readonly Field Count = new("f", DataKind.Counter);
 
-    public static TheoryData<object> Kinds => [.. Enum.GetValues<DataKind>()];
+    public static IEnumerable<object[]> Kinds => Enum.GetValues<DataKind>().Select(kind => new object[] { kind });
 
     [Theory]
     [MemberData(nameof(Kinds))]
