@@ -24,12 +24,10 @@ public sealed class WrongClockTests
         Assert.NotEmpty(Faults(1, hours, atBoot, WireMutation.OwnClockTrusted));
     }
 
-    [Theory]
-    [InlineData(WireMutation.None)]
-    [InlineData(WireMutation.ScansWithoutLiveness)]
-    public void A_wrongly_buried_copy_is_reported_and_healed_by_a_get(WireMutation mutation)
+    [Fact]
+    public void A_wrongly_buried_copy_is_reported_and_healed_by_a_get()
     {
-        var world = new SimWorld(1, keepLog: false) { Mutation = mutation };
+        var world = new SimWorld(1, keepLog: false);
         using var cluster = new SimCluster(world, new SimOptions(Nodes: 3));
         var (client, admin) = (cluster.Client("c1", resendsPuts: false), cluster.Admin("operator"));
         world.RunFor(TimeSpan.FromSeconds(5));

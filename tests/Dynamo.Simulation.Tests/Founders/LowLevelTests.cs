@@ -28,7 +28,7 @@ public sealed class LowLevelTests
 
         cluster.Finish(client.OverwriteAsync(new DynamoKey("u17", "orders") { Sort = "1" }, """{"city":"Oslo"}"""u8.ToArray()));
         cluster.Finish(admin.DeclareIndexAsync(contact.Address, "orders", "city", new("city"), Limit));
-        cluster.Finish(admin.GrantAsync(contact.Address, new("shop", AccessRight.Read, "orders"), Limit));
+        cluster.Finish(admin.GrantAsync(contact.Address, new("token:shop", AccessRight.Read, "orders"), Limit));
         cluster.World.RunFor(TimeSpan.FromSeconds(10));
 
         var found = cluster.Run(client.DeclaredIndex("orders", "city").FindPageAsync("Oslo"), Limit);
@@ -53,9 +53,8 @@ public sealed class LowLevelTests
         foreach (var isOpen in (bool[])[true, false, false])
         {
             foreach (var node in cluster.Nodes) cluster.Start(node);
-            cluster.World.RunFor(TimeSpan.FromSeconds(2));
-            Assert.Equal(isOpen, cluster.Nodes[0].FullState.OpenMoves.Any());
-            Assert.True(cluster.World.RunUntil(() => cluster.Nodes.All(node => !node.FullState.OpenMoves.Any()), Limit));
+            Assert.Equal(isOpen, cluster.World.RunUntil(() => cluster.Nodes[0].IsChangingN, TimeSpan.FromSeconds(2)));
+            Assert.True(cluster.World.RunUntil(() => cluster.Nodes.All(node => !node.IsChangingN), Limit));
             foreach (var node in cluster.Nodes) cluster.Kill(node, losesTail: false);
         }
     });

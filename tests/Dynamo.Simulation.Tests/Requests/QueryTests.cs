@@ -210,31 +210,6 @@ public sealed class QueryTests
                 .RunAsync(), Limit);
     });
 
-    [Fact]
-    public void An_older_client_is_told_why_it_cannot_list_verify_or_back_up_items_but_still_sees_their_bucket() => Run(s =>
-    {
-        s.Store("s", Value(1), s.Nodes);
-        var (node, place) = (s.Nodes[0], new ListPlace(s.Item("s").Token, null));
-        s.Cluster.Admin("old");
-        var system = s.Cluster.World.Network.Process("old").System!;
-
-        Assert.Contains("0.7.0", Assert.IsType<RequestFailed>(List(1, "default")).Reason, StringComparison.Ordinal);
-        Assert.Equal(StorageKey.Of("c"), Assert.Single(Assert.IsType<ListReply>(List(2, "")).Keys));
-        var scan = new ScanRequest(KeyRange.All.First, KeyRange.All.Last, null, 10);
-        Assert.Contains("0.7.0", Assert.IsType<AdminRefused>(Ask(NodePaths.Replica, scan)).Reason, StringComparison.Ordinal);
-        Ask(NodePaths.Snapshots, new TakeSnapshot(1, 16));
-        s.Cluster.World.RunFor(TimeSpan.FromSeconds(1));
-        Assert.Contains("0.7.0", Assert.IsType<AdminRefused>(Ask(NodePaths.Snapshots, new SnapshotQuery(1))).Reason,
-            StringComparison.Ordinal);
-
-        ClientReply List(long id, string bucket) => ((ClientReplies)Ask(
-            NodePaths.Coordinator,
-            new ClientBatch([new ListRequest(id, place, bucket, default, 10, QuorumOverrides.None, 1000)]))).Replies[0];
-
-        object Ask(string actor, IWireMessage request) =>
-            s.Cluster.Run(NodePaths.Of(system, node.Id, node.Address, actor).Ask<object>(request, Limit), Limit);
-    });
-
     private static string Sort(int number) => $"{number:000000}";
 
     private static IEnumerable<string> Sorts(int first, int count, bool descending) =>

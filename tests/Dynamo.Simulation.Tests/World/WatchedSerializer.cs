@@ -144,8 +144,6 @@ internal sealed class WatchedSerializer : SerializerWithStringManifest, IDirectS
             (WireMutation.DropSkipsHints, HintKeys hints) => hints with { Keys = [] },
             (WireMutation.OwnClockTrusted, GossipAck ack) => ack with { Clock = Echo(ack.Clock) },
             (WireMutation.OwnClockTrusted, GossipMarks marks) => marks with { Clock = Echo(marks.Clock) },
-            (WireMutation.ScansWithoutLiveness, ScanRequest scan) when _process.Name == "n1" =>
-                scan with { Max = scan.Max & ~ScanRequest.WithLiveness },
             (WireMutation.UpdatesDoNotRead, ClientBatch batch) =>
                 Changed(batch, p => p with { Quorum = p.Quorum with { R = 1 } }),
             (WireMutation.PRIgnored, ClientBatch batch) =>

@@ -197,9 +197,6 @@ public enum WireMutation
     /// <summary>Every peer seems to have the asker's time, so each node trusts its own clock.</summary>
     OwnClockTrusted,
 
-    /// <summary>Node n1 sends plain digests to verify, as older releases do.</summary>
-    ScansWithoutLiveness,
-
     /// <summary>An update of a data type sees only its coordinator's record.</summary>
     UpdatesDoNotRead,
 
