@@ -92,7 +92,7 @@ public sealed class ClusterBackup(
                 cluster = await tracker.RefreshAsync();
                 if (cluster.State.Header.FoundingId != founding)
                     throw new BackupException(
-                        "no backup was made: nodes have restarted empty, and founded the cluster again", lost);
+                        "no backup was made: the nodes are of a new cluster now", lost);
                 node = tracker.Contact;
             }
         }
@@ -138,7 +138,6 @@ public sealed class ClusterBackup(
         var isInDoubt = doubts.Length > 0 && !isPartial;
         var form = isInDoubt || saved.Any(chain => chain.Layers.Length > 1) ? Manifest.DeltasForm
             : hintParts.HasItems || copies.Any(copy => copy.State.HasItems) ? Manifest.ItemsForm : Manifest.CurrentForm;
-        var lineage = Lineage.Of(cluster.ClusterName, cluster.State);
         var backup = new Manifest(
             form, cluster.ClusterName, began, stores.Ring.PartitionCount, cluster.Defaults,
             cluster.State.Buckets.ToDictionary(b => b.Key, b => b.Value.Options),
@@ -148,12 +147,10 @@ public sealed class ClusterBackup(
             [.. hints.Concat(saved).OrderBy(chain => chain.Top.Partition).ThenBy(chain => chain.Top.Hash, StringComparer.Ordinal)
                 .SelectMany(chain => chain.Layers)])
         {
-            Founding = lineage.Founding,
+            Founding = cluster.State.Header.FoundingId,
             Grants = GrantEntries.All(cluster.State.Entries).ToArray() is [_, ..] grants ? grants : null,
             DeniesByDefault = GrantEntries.DeniesByDefault(cluster.State.Entries),
-            FormerFoundings = lineage.Former is [] ? null : lineage.Former,
             OtherIndexSites = otherSites is [] ? null : otherSites,
-            RecoveryEpoch = RingRecovery.Of(cluster.State).Epoch,
             FollowsPossibleLoss = PossibleLoss.IsSuspected(cluster.State, cluster.Defaults),
             Doubts = isInDoubt ? doubts : [],
             Indexes = [.. IndexGeneration.DeclaredIn(cluster.State)

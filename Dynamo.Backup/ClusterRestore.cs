@@ -175,9 +175,6 @@ public sealed class ClusterRestore(
         if (!options.IsDryRun) await HoldRecoveryPointsAsync(resume);
         // Any earlier, protection would keep an interrupted restore from resuming.
         plan = await SetOptionalAsync(plan, SetAsync, protects: true);
-        // Last of all: after an interrupted restore, the cluster's backups must not displace the one that it still needs.
-        if (options is { IsDryRun: false, Bucket: null })
-            warnings.AddRange(await new Succession(admin, cluster, backup, timeout, cancellation).RunAsync(merges));
         return new RestoreReport(name, backup, restorer.Outcomes.Values.Sum(), writer.Behind)
         {
             Outcomes = restorer.Outcomes,
@@ -231,7 +228,7 @@ public sealed class ClusterRestore(
     private async Task<ClusterDirectory> CheckClusterAsync(RestoreOptions options)
     {
         var cluster = await DirectoryAsync();
-        if (cluster.State.Ring.Serving.IsNone) throw new BackupException($"the cluster {cluster.ClusterName} has no ring yet: wait until its founders have met");
+        if (cluster.State.Ring.Serving.IsNone) throw new BackupException($"the cluster {cluster.ClusterName} has no ring yet: run 'dynamo admin init'");
         if (merges || options.Bucket is not null) return cluster;
         var statuses = await admin.Nodes.StatusesAsync(cluster, timeout, cancellation);
         var keys = statuses.Values.Max(s => s?.Keys ?? 0);

@@ -2,6 +2,7 @@ using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
 using Dynamo.Client;
 using Dynamo.Core.Backup;
+using Dynamo.Core.Identity;
 
 namespace Dynamo.Backup;
 
@@ -41,7 +42,7 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
     internal bool SparesOrphans { get; init; }
 
     /// <summary>The cluster that prunes. Null: the one that made the spared backup, or else the newest.</summary>
-    internal Lineage? Owner { get; init; }
+    internal ClusterIdentity? Owner { get; init; }
 
     /// <summary>Keeps the newest backups of a cluster, all of other clusters, and the parts that these name.</summary>
     /// <remarks>Of several clusters with that name, it prunes the one that made the spared or else the newest backup.</remarks>
@@ -68,9 +69,8 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
             .OrderBy(b => b.Backup.Taken).ToArray();
         var cluster = choose([.. prunable.Select(b => b.Backup.Cluster).Distinct().Order(StringComparer.Ordinal)]);
         var named = prunable.Where(b => b.Backup.Cluster == cluster).ToArray();
-        var owner = Owner ?? named.OrderBy(b => b.Name == spared).Select(b => b.Backup.Lineage)
-            .LastOrDefault(new Lineage(cluster, Lineage.NoId, []));
-        var own = named.Where(b => owner.Owns(b.Backup.Lineage));
+        var owner = Owner ?? named.OrderBy(b => b.Name == spared).Select(b => b.Backup.Owner).LastOrDefault();
+        var own = named.Where(b => b.Backup.Owner == owner);
         Shrinkage[] shrinkages = AcceptsShrinkage ? [] : [.. Shrinkage.Recent(own, TimeProvider.System.GetUtcNow())];
         var old = Surplus(named, owner, keep, shrinkages).Where(name => name != spared).ToArray();
         var needed = all.Where(b => !old.Contains(b.Name)).SelectMany(b => b.Backup.Parts).Select(p => p.Hash).ToHashSet();
@@ -90,7 +90,7 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
             Warnings = [.. shrinkages.Select(shrinkage => shrinkage.Warning)],
             Held = [.. Surplus(named, owner, keep).Where(name => name != spared && !old.Contains(name))],
             Orphans = unneeded.Length - parts.Length,
-            Unowned = [.. named.Where(b => !owner.Owns(b.Backup.Lineage)).Select(b => b.Name)],
+            Unowned = [.. named.Where(b => b.Backup.Owner != owner).Select(b => b.Name)],
         };
     }
 
@@ -110,16 +110,15 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
     /// <param name="all">Oldest first.</param>
     /// <param name="shrinkages">Both backups of each stay.</param>
     internal static IReadOnlyList<string> Surplus(
-        IReadOnlyList<(string Name, Manifest Backup)> all, Lineage owner, int keep, params IEnumerable<Shrinkage> shrinkages)
+        IReadOnlyList<(string Name, Manifest Backup)> all, ClusterIdentity owner, int keep, params IEnumerable<Shrinkage> shrinkages)
     {
-        var own = all.Where(b => owner.Owns(b.Backup.Lineage)).ToArray();
+        var own = all.Where(b => b.Backup.Owner == owner).ToArray();
         var held = shrinkages.SelectMany(pair => new[] { pair.Predecessor.Name, pair.Successor.Name }).ToHashSet();
         return [.. own.Where((b, at) => IsDisplaced(b.Backup, at) && !held.Contains(b.Name)).Select(b => b.Name)];
 
         bool IsDisplaced(Manifest backup, int at)
         {
-            // A backup from before a restore lacks the restored data, so it never displaces that data's backups.
-            var newer = own.Skip(at + 1).Select(b => b.Backup).Where(b => b.Lineage.Owns(backup.Lineage)).ToArray();
+            var newer = own.Skip(at + 1).Select(b => b.Backup).ToArray();
             var complete = newer.Count(b => !b.MayLackWrites);
             if (backup.IsInDoubt) return complete > 0 || newer.Count(b => b.IsInDoubt) >= MaxInDoubt;
             var isLastBeforeLoss = !backup.FollowsPossibleLoss && newer.All(b => b.MayLackWrites || b.FollowsPossibleLoss);

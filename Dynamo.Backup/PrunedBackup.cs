@@ -1,11 +1,12 @@
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
 using Dynamo.Core.Backup;
+using Dynamo.Core.Identity;
 
 namespace Dynamo.Backup;
 
 /// <summary>A backup that keeps a number of backups. It also prunes beforehand, or a full target would stay full.</summary>
-internal sealed class PrunedBackup(IBackupTarget target, Lineage owner, int keep, CancellationToken cancellation)
+internal sealed class PrunedBackup(IBackupTarget target, ClusterIdentity owner, int keep, CancellationToken cancellation)
 {
     private Removal _removed = new([], 0);
 
@@ -34,7 +35,7 @@ internal sealed class PrunedBackup(IBackupTarget target, Lineage owner, int keep
     public async Task<(Removal Removed, bool IsInUse)> PruneAsync(string made)
     {
         var pruning = new OldBackups(target, cancellation) { AcceptsShrinkage = AcceptsShrinkage };
-        var removal = Add(await pruning.RemoveAsync(owner.Cluster, keep, made));
+        var removal = Add(await pruning.RemoveAsync(owner.Name, keep, made));
         return (_removed, removal is null);
     }
 
@@ -62,7 +63,7 @@ internal sealed class PrunedBackup(IBackupTarget target, Lineage owner, int keep
                 Owner = owner,
                 AcceptsShrinkage = AcceptsShrinkage,
             };
-            return Add(await pruning.RemoveAsync(owner.Cluster, keep));
+            return Add(await pruning.RemoveAsync(owner.Name, keep));
         }
         catch (BackupException)
         {

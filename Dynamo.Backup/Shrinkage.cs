@@ -39,7 +39,7 @@ internal sealed record Shrinkage(NamedBackup Predecessor, NamedBackup Successor)
         return
             from at in Enumerable.Range(0, complete.Length)
             let predecessor = complete[at]
-            from successor in complete.Skip(at + 1).Where(b => b.Backup.Lineage.Owns(predecessor.Backup.Lineage)).Take(1)
+            from successor in complete.Skip(at + 1).Where(b => b.Backup.Owner == predecessor.Backup.Owner).Take(1)
             let shrinkage = new Shrinkage(predecessor, successor)
             where now < shrinkage.HeldUntil && shrinkage.After < 0.75 * shrinkage.Before
             select shrinkage;

@@ -71,7 +71,9 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         try
         {
             var connected = client._choice?.WhenConnected ?? client._completions.WhenConnected;
-            await connected.WaitAsync(options.Timeout, cancellation).ConfigureAwait(false);
+            var refused = client._completions.WhenRefused;
+            await Task.WhenAny(connected, refused).WaitAsync(options.Timeout, cancellation).ConfigureAwait(false);
+            if (!connected.IsCompleted) throw new DynamoBadRequestException(await refused.ConfigureAwait(false));
             return client;
         }
         catch (TimeoutException)

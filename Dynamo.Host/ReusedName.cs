@@ -2,6 +2,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Hosting;
@@ -61,9 +62,11 @@ internal static class ReusedName
         {
             for (var round = 0; ; round++)
             {
-                var states = await Task.WhenAll(cluster.Seeds.Select(seed => AskAsync(system, seed)));
-                var state = states.Aggregate((a, b) => a.Merge(b));
-                if (!state.Members.IsEmpty || cluster.Founders.Contains(config.Settings.Node.Id)) return state;
+                var responses = await Task.WhenAll(cluster.Seeds.Select(seed => AskAsync(system, seed)));
+                var clusters = ClusterChoice.Among([.. responses.OfType<ClusterSighting>().Where(seen => seen.Name == cluster.Name)]);
+                if (clusters is [var chosen]) return chosen.State;
+                if (cluster.Founders.Contains(config.Settings.Node.Id)) return ClusterState.Empty;
+                if (Array.TrueForAll(responses, seen => seen is not null)) await Task.Delay(AskTimeout);
                 if (round == 1) output.Print($"waiting for a seed: {string.Join(", ", cluster.Seeds)}");
             }
         }
@@ -73,16 +76,17 @@ internal static class ReusedName
         }
     }
 
-    private static async Task<ClusterState> AskAsync(ActorSystem system, NodeAddress seed)
+    private static async Task<ClusterSighting?> AskAsync(ActorSystem system, NodeAddress seed)
     {
         try
         {
             var gossiper = NodePaths.GossiperAt(system, seed);
-            return (await system.AskFromOutside<ClusterDirectory>(gossiper, new DirectoryRequest(0), AskTimeout)).State;
+            var directory = await system.AskFromOutside<ClusterDirectory>(gossiper, new DirectoryRequest(0), AskTimeout);
+            return new(directory.ClusterName, directory.Node, directory.State);
         }
         catch (AskTimeoutException)
         {
-            return ClusterState.Empty;
+            return null;
         }
     }
 

@@ -23,8 +23,7 @@ public sealed partial class TestCluster
         var hocon = $"{options.Hocon}\ndynamo.cluster {{ name = \"{name}\", secret = \"\"\"{_secret}\"\"\" }}";
         var other = new TestCluster(nodes, options with { Hocon = hocon }, _network);
         _linked.Add(other);
-        foreach (var node in other.Nodes) other.Start(node);
-        await other.AwaitMembershipAsync();
+        await other.FoundAsync();
         await AdminAt(Contact).LinkAsync(AddressOf(Contact), other.AddressOf(other.Contact), _options.Timeout);
         await SyncAsync(other);
         return other;

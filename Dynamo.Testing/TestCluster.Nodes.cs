@@ -69,6 +69,13 @@ public sealed partial class TestCluster
     internal ActorSystem StartSecond(NodeId name, IStorageEngine engine, string hocon = "") =>
         StartSystem(name, engine, FreeAddress(), hocon);
 
+    private async Task FoundAsync()
+    {
+        foreach (var node in _founders) Start(node);
+        await AdminAt(_founders[0]).InitAsync(AddressOf(_founders[0]), _options.Timeout);
+        await AwaitMembershipAsync();
+    }
+
     private NodeId AddNode()
     {
         var node = new NodeId($"n{++_lastNode}");

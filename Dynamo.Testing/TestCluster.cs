@@ -33,8 +33,7 @@ public sealed partial class TestCluster : IAsyncDisposable
         var cluster = new TestCluster(nodes, options ?? new TestClusterOptions());
         try
         {
-            foreach (var node in cluster.Nodes) cluster.Start(node);
-            await cluster.AwaitMembershipAsync();
+            await cluster.FoundAsync();
             return cluster;
         }
         catch

@@ -102,6 +102,7 @@ internal sealed class CoordinatorActor : UntypedActor, IWithTimers
             switch (call.Request)
             {
                 case { RequiresLinearizable: true } when _linearizable.TryRefuseOrdinary(call): break;
+                case GetRequest or PutRequest or QueryRequest when _linearizable.TryRefuseAfterLoss(call): break;
                 case GetRequest or PutRequest or AdoptRequest when _linearizable.TryStart(call): break;
                 case PutRequest: QuorumPut.Start(_context, call); break;
                 case ListRequest list:

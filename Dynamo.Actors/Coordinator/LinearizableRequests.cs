@@ -24,6 +24,7 @@ internal sealed class LinearizableRequests(RequestContext context)
     private readonly List<LentTurn> _lent = [];
     private readonly Dictionary<(int Partition, int N), Electorate> _electorates = [];
     private ClusterState? _electoratesOf;
+    private (ClusterState? State, bool StopsRounds) _loss;
 
     public int WaitingCount { get; private set; }
 
@@ -45,6 +46,21 @@ internal sealed class LinearizableRequests(RequestContext context)
         // The node that has relayed the request knows the option, and tries the next primary.
         if (request.IsForwarded) Refuse(call, refusal.Reason);
         else context.Admission.Reject(call, RequestFailed.Of(request.Id, refusal));
+        return true;
+    }
+
+    /// <summary>A majority that has forgotten a decision would make another one, so only a restore goes on.</summary>
+    /// <returns>False: the bucket is an ordinary one, or no loss is suspected.</returns>
+    public bool TryRefuseAfterLoss(ClientCall call)
+    {
+        var state = context.View.State;
+        if (state.BucketTable.Linearizable.Count == 0) return false;
+        if (!ReferenceEquals(state, _loss.State)) _loss = (state, PossibleLoss.StopsRounds(state, context.Settings.Bucket));
+        if (!_loss.StopsRounds || !state.IsLinearizable(call.Request.BucketName)) return false;
+        Refuse(
+            call,
+            $"bucket {call.Request.BucketName} is linearizable, and acknowledged writes may be lost: bring the lost stores "
+            + "back or restore a backup, and then run 'dynamo admin accept-losses'");
         return true;
     }
 

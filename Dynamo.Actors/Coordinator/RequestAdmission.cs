@@ -218,7 +218,6 @@ internal sealed class RequestAdmission
         _mode.Value.IsDrained ? "is being drained"
         : _context.View.Ring.IsNone ? "has no ring yet"
         : _context.View.IsInDoubt ? "may have been removed and is confirming its membership"
-        : Completeness.MayLackBucketOptions(_context.View.State) ? Completeness.Uninformed
         : Standstill.MayBeStale(_context.Now) && SetsExpiry(request) ? "was paused, and cannot tell the age of the update"
         : null;
 

@@ -28,7 +28,6 @@ internal static class FeedRefusals
         return invalid is not null ? new(invalid, IsFinal: true)
             : view.Ring.IsNone ? new($"node {view.Self} has no ring yet")
             : view.IsInDoubt ? new($"node {view.Self} may have been removed and is confirming its membership")
-            : Completeness.MayLackBucketOptions(view.State) ? new($"node {view.Self} {Completeness.Uninformed}")
             : !site.Links.IsEmpty && site.RefusesReadsOf(bucket) ? new($"{site.WhySeeding}")
             : ClientBacklog.Of(consumer) > MaxBacklogBytes ? new("this client reads its responses too slowly")
             : null;

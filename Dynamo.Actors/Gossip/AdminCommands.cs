@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Access;
@@ -34,8 +33,6 @@ internal sealed class AdminCommands(
         {
             case IWireMessage change when OperatorChanges.Includes(change): OnChange(change, sender); break;
             case LastBackup backup: OnLastBackup(backup, sender); break;
-            case AdoptFoundings adopt: OnAdoptFoundings(adopt, sender); break;
-            case RecoverRing recover: OnRecoverRing(recover, sender); break;
             case EnforcementQuery: OnEnforcementQuery(sender); break;
             case RefusalQuery query: sender.Tell(new RefusalReport(refusals.Between(query.Node, query.At))); break;
             case ReachRequest request: _reach.Begin(request, sender, node.NowMs); break;
@@ -51,8 +48,7 @@ internal sealed class AdminCommands(
     public void Tick() => _reach.Tick(node.NowMs);
 
     private static bool NeedsServingNode(object message) =>
-        message is LastBackup or AdoptFoundings or RecoverRing
-        || (message is IWireMessage change && OperatorChanges.Includes(change));
+        message is LastBackup || (message is IWireMessage change && OperatorChanges.Includes(change));
 
     private void OnChange(IWireMessage change, IActorRef sender)
     {
@@ -65,26 +61,12 @@ internal sealed class AdminCommands(
     private void OnLastBackup(LastBackup backup, IActorRef sender)
     {
         var nowMs = WallMs;
-        if (backup.AgeMs is { } ageMs)
+        if (backup.AgeMs is { } ageMs && own.Id is not null)
         {
             own.Change(BackupAge.Note(own.State, ageMs, nowMs));
             ChangeLog.Add(context.System, _log, sender, backup, backup);
         }
         sender.Tell(new LastBackup(BackupAge.Of(own.State, nowMs)));
-    }
-
-    private void OnAdoptFoundings(AdoptFoundings request, IActorRef sender)
-    {
-        ImmutableArray<long> adopted = [.. request.Ids.Take(AdoptFoundings.MaxIds)];
-        own.Change(Lineage.Adopt(own.State, adopted));
-        sender.Tell(new AdoptFoundings(adopted));
-    }
-
-    private void OnRecoverRing(RecoverRing request, IActorRef sender)
-    {
-        var state = own.State.With(new RollCalls(own.State).BeginRestore(request.MinEpoch, WallMs));
-        own.Change(RingRecovery.Enrol(state, state.RingMembers, Math.Max(WallMs, request.MinEpoch)));
-        sender.Tell(new Acknowledged());
     }
 
     private void OnEnforcementQuery(IActorRef sender)

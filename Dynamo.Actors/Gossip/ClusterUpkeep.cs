@@ -1,50 +1,37 @@
+using Akka.Event;
 using Dynamo.Actors.Settings;
+using Dynamo.Core.Disasters;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
+using Dynamo.Core.Storage;
 
 namespace Dynamo.Actors.Gossip;
 
 /// <summary>
-/// The changes of the cluster state that a node makes unasked in each round: of the feature level, roll calls, recoveries,
-/// the first ring and plans that wait.
+/// What a node does unasked in each round: it advances the feature level, roll calls and plans that wait, and keeps its
+/// warnings current.
 /// </summary>
 internal sealed class ClusterUpkeep(
-    OwnState own, OwnLifecycle life, OwnStore store, LevelVotes levels, Founding founding, RollCaller rollCalls,
-    DynamoSettings settings, WarningBoard warnings)
+    OwnState own, OwnLifecycle life, LevelVotes levels, RollCaller rollCalls, DynamoSettings settings, IStorageEngine engine,
+    WarningBoard warnings, ILoggingAdapter log)
 {
     public void RoundBegan()
     {
-        if (life.IsServing)
-        {
-            own.Change(levels.Count(own.View));
-            rollCalls.Step();
-            store.Step();
-        }
         WarnOfStalledReaping();
-        founding.RoundBegan();
-        own.Change(founding.Found(own.State, own.Self.Id));
-        if (life.IsServing)
-        {
-            Rebalance();
-            own.Change(WaitingPlan.Advance(own.State, own.Self.Id, settings.Bucket));
-        }
+        if (settings.Cluster.IsLone) warnings.Report("founder", SoleFounder.Warning(own.Self.Id, own.State), log);
+        if (!life.IsServing || own.Id is null) return;
+        if (life.State.Claim == NameClaim.Member || own.State.RingMembers.SequenceEqual([own.Self.Id]))
+            SavedDefaults.Save(engine, settings.Bucket);
+        own.Change(levels.Count(own.View));
+        rollCalls.Step();
+        own.Change(Rebalancing.Apply(own.View, settings.Bucket));
+        own.Change(WaitingPlan.Advance(own.State, own.Self.Id, settings.Bucket));
     }
 
     private void WarnOfStalledReaping()
     {
         if (rollCalls.Warning is { } stalled) warnings.Raise("reaping", stalled, long.MaxValue);
         else warnings.Clear("reaping");
-    }
-
-    // Replacing a provisional ring ends the founding, so the level is chosen first.
-    private void Rebalance()
-    {
-        if (own.State.Ring.IsProvisional)
-        {
-            if (levels.OfFounding(own.State) is not { } level) return;
-            if (level > own.View.Level) own.Change(own.State.Header with { Level = level });
-        }
-        own.Change(Rebalancing.Apply(own.View, settings.Bucket));
     }
 }

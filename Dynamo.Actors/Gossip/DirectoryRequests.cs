@@ -11,7 +11,8 @@ namespace Dynamo.Actors.Gossip;
 /// and the client asks again or asks another node.
 /// </summary>
 internal sealed class DirectoryRequests(
-    OwnState own, OwnLifecycle life, SavedAddresses addresses, DynamoSettings settings, IActorContext context)
+    OwnState own, OwnLifecycle life, SavedAddresses addresses, ClusterSearch search, DynamoSettings settings,
+    IActorContext context)
 {
     private readonly CurrentMode _mode = CurrentMode.Of(context.System);
 
@@ -24,7 +25,7 @@ internal sealed class DirectoryRequests(
 
     public void OnSavedDirectory(IActorRef client)
     {
-        if (!life.ShowsDirectory) return;
+        if (!life.ShowsDirectory || own.Id is null) return;
         var directory = ResponseTo(DirectoryRequest.Whole);
         var refusal = new AdminRefused($"node {own.Self.Id} cannot save the cluster's state");
         own.Saver.SaveAsync(own.View).PipeTo(client, context.Self, () => directory, _ => refusal);
@@ -37,7 +38,7 @@ internal sealed class DirectoryRequests(
 
     private IWireMessage ResponseTo(DirectoryRequest request)
     {
-        var (view, hash) = addresses.Shown(own.View, own.DirectoryHash);
+        var (view, hash) = own.Id is null ? (search.Shown, own.DirectoryHash) : addresses.Shown(own.View, own.DirectoryHash);
         return Directories.Answer(request, settings, view, hash, _mode.Value.IsDrained);
     }
 }

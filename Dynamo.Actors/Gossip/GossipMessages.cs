@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.FailureDetection;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
@@ -15,7 +16,7 @@ namespace Dynamo.Actors.Gossip;
 /// <param name="akka">The actor system's configuration.</param>
 /// <param name="isNew">This node started with an empty store.</param>
 internal sealed class GossipMessages(
-    OwnState own, OwnStore store, LevelVotes levels, Detection detection, Clocks clocks, DynamoSettings settings,
+    OwnState own, ClusterSearch search, LevelVotes levels, Detection detection, Clocks clocks, DynamoSettings settings,
     Config akka, Random random, bool isNew)
 {
     private readonly ImmutableArray<AgreedSetting> _agreed = AgreedSettings.Of(settings, akka);
@@ -39,7 +40,18 @@ internal sealed class GossipMessages(
     /// <summary>The rule that admits the peers whose cluster name, secret and settings match this node's.</summary>
     public Admission NewAdmission() => new(settings.Cluster.Name, _seal, _agreed);
 
-    public GossipSyn Syn() => new(Origin, own.GossipHash, Suspicions(), _agreed.Add(store.HistorySetting), clocks.NowMs);
+    /// <summary>Why the sender could not be in this node's cluster; null: it could.</summary>
+    public string? WhyUnlike(CandidateReport report)
+    {
+        var (from, at) = (report.Syn.From, report.Candidate.Member.Address);
+        if (from.Cluster != settings.Cluster.Name) return $"the node at {at} is of the cluster '{from.Cluster}'";
+        if (!_seal.Fits(from)) return $"node {from.Node} has another dynamo.cluster.secret";
+        SettingDifference[] refused = [.. Agreement.Compare(_agreed, report.Syn.Settings).Where(setting => setting.IsRefused)];
+        return refused.Length == 0 ? null : Agreement.InWords(refused, own.Self.Id, from.Node);
+    }
+
+    public GossipSyn Syn() =>
+        new(Origin, own.GossipHash, Suspicions(), _agreed.Add(ClusterId.ToSetting(search.Id)), clocks.NowMs);
 
     public IGossip AckOrMarks(GossipSyn syn)
     {

@@ -6,6 +6,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Core.Disasters;
 using Dynamo.Core.FailureDetection;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
@@ -36,18 +37,18 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private readonly OwnLifecycle _life;
     private readonly WarningBoard _warnings;
 
-    // Which peers it gossips with.
+    // Its cluster, and which peers it gossips with.
+    private readonly ClusterSearch _search;
+    private readonly Founder _founder;
     private readonly PeerAdmission _admission;
     private readonly NameChecks _names;
     private readonly MismatchWatch _mismatches;
-    private readonly ForeignPeers _foreign;
     private readonly SavedAddresses _addresses;
 
     // The rounds, and what the node learns from them.
     private readonly GossipRounds _rounds;
     private readonly GossipMessages _messages;
     private readonly Detection _detection;
-    private readonly UnreachablePeers _unreachable;
     private readonly LevelVotes _levels;
     private readonly Clocks _clocks;
     private readonly RollCaller _rollCalls;
@@ -58,6 +59,10 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private readonly DirectoryRequests _directory;
     private readonly AdminCommands _admin;
 
+    // The peers whose next difference ends an exchange.
+    private readonly HashSet<NodeId> _exchanging = [];
+    private Opinions _opinions = Opinions.None;
+
     public Gossiper(
         DynamoSettings settings, Member self, IStorageEngine engine, Random random, PeerTraffic traffic,
         ImmutableArray<IActorRef> listeners)
@@ -66,42 +71,40 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _settings = settings;
         _random = random;
         _warnings = new WarningBoard(all => Context.Parent.Tell(new NodeWarnings(all)));
-        _store = new OwnStore(this, self.Id, settings, engine, _warnings, Context);
+        _store = new OwnStore(this, self.Id, settings, engine, Context);
 
-        var saved = _store.Lifecycle.Saved;
+        var saved = _store.Opened.State;
         var past = saved.Members.GetValueOrDefault(self.Id);
         var isNew = past is null;
         var member = past is null ? self : self.After(past);
-        _levels = LevelVotesOf(settings, self, isNew);
-        var founding = FoundingOf(settings, self, _levels);
-        var first = _levels.Start(saved).With(member);
-        _own = new OwnState(member, first, settings, engine, _store, founding, OnAdopted, Context);
+        _levels = new LevelVotes(settings.Cluster.HoldsFeatureLevel);
+        _own = new OwnState(member, saved.With(member), settings, engine, _store, OnAdopted, Context);
+        _search = new ClusterSearch(_own, _store.Opened, settings, _warnings, Context);
 
         _detection = new Detection(this, member, settings.Gossip, traffic, random, system, log);
         _rounds = new GossipRounds(settings.Gossip.Interval, settings.Cluster.Seeds, random);
         _clocks = new Clocks(self.Id, settings.Clock, system.Scheduler, Context.Parent, log);
         _messages = new GossipMessages(
-            _own, _store, _levels, _detection, _clocks, settings, system.Settings.Config, random, isNew);
+            _own, _search, _levels, _detection, _clocks, settings, system.Settings.Config, random, isNew);
+        _founder = new Founder(_own, _store, _search, _messages, settings, engine, Context);
         _rollCalls = new RollCaller(this, settings, engine, Context, _store);
 
         var refusals = new Refusals(settings.Cluster.Name, log, _warnings);
         var answerTimeoutMs = (long)settings.Gossip.ProbeTimeout.TotalMilliseconds * ProbesToAnswer;
         _life = new OwnLifecycle(this, wasMember: past is { IsGone: false }, answerTimeoutMs, random, Context);
         _names = new NameChecks(this, _life, refusals, Context);
-        _mismatches = new MismatchWatch(this, settings.Cluster.Founders, _life, _warnings, SendSyn, Context);
+        _mismatches = new MismatchWatch(this, _life, _warnings, SendSyn, Context);
         _admission = new PeerAdmission(
-            this, _messages.NewAdmission(), _levels, _names, refusals, _mismatches, _store, _life);
-        _foreign = new ForeignPeers(this, _store, _warnings, log);
-        _unreachable = new UnreachablePeers(_own, _detection, _store, _foreign, log);
+            this, _messages.NewAdmission(), _levels, _names, refusals, _mismatches, _search, _life, settings.Cluster.IsLone);
         _addresses = new SavedAddresses(AdmittedPeers.Of(system).Contains, _mismatches.IsOfOtherCluster)
         {
             HasFormerName = settings.Storage.Rename is not null,
-            HasMoved = past?.Address != self.Address,
+            HasMoved = (past ?? _store.Opened.Copy?.Members.GetValueOrDefault(self.Id))?.Address != self.Address,
         };
 
-        _upkeep = new ClusterUpkeep(_own, _life, _store, _levels, founding, _rollCalls, settings, _warnings);
+        _upkeep = new ClusterUpkeep(_own, _life, _levels, _rollCalls, settings, engine, _warnings, log);
         _publisher = new ViewPublisher(_own, _life, _addresses, _clocks, _rollCalls, listeners, system);
-        _directory = new DirectoryRequests(_own, _life, _addresses, settings, Context);
+        _directory = new DirectoryRequests(_own, _life, _addresses, _search, settings, Context);
         _admin = new AdminCommands(this, _own, _life, refusals, settings, Context);
 
         _own.Open();
@@ -117,8 +120,6 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     Member IGossipNode.Self => _own.Self;
 
     long IGossipNode.NowMs => _detection.NowMs;
-
-    private NodeAddress? SenderAddress => PeerAdmission.AddressOf(Sender);
 
     // A node that may be a duplicate must not spread its entry.
     private bool IsSilent => _life.State.Phase is Phase.CheckingName or Phase.Ended;
@@ -144,6 +145,7 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private void Begin()
     {
         _own.Begin();
+        _founder.Begin();
         if (_settings.Cluster.HoldsFeatureLevel)
             _warnings.Raise("hold", "the feature level is held (dynamo.cluster.hold-feature-level)", long.MaxValue);
         Timers.StartPeriodicTimer("round", Due.Round, TimeSpan.Zero, _settings.Gossip.Interval);
@@ -165,7 +167,8 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
             case IGossip gossip: OnGossip(gossip); break;
             case GossipRefused refused: OnRefused(refused); break;
-            case Introduce introduce: SendSyn(introduce.To); break;
+            case Introduce introduce: OnIntroduce(introduce.To); break;
+            case ClusterDirectory directory: OnDirectory(directory); break;
 
             case ChangeState change: OnChangeState(change); break;
             case PartitionReceived received: OnPartitionReceived(received); break;
@@ -179,7 +182,7 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case BucketStatesRequest request: _directory.OnBucketStates(request, Sender); break;
             // The administrator's commands, such as the plan and the commit of a ring change.
             default:
-                if (!_admin.TryHandle(message, Sender)) Unhandled(message);
+                if (!_admin.TryHandle(message, Sender) && !_founder.TryHandle(message, Sender)) Unhandled(message);
                 break;
         }
         EndTurn(wasServing);
@@ -189,17 +192,21 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private void EndTurn(bool wasServing)
     {
         _detection.Settle(Sender);
-        SuspendServiceIfOutvoted();
-        if (_unreachable.Update()) _publisher.Publish();
+        NoteUnreachable();
         _publisher.NoteWhetherGrantsAreCurrent();
         _publisher.PublishServiceChange(wasServing);
     }
 
-    private void SuspendServiceIfOutvoted()
+    private void NoteUnreachable()
     {
-        var isOutvoted = _store.IsOutvoted;
-        _mismatches.NoteOutvoted(isOutvoted);
-        _publisher.NoteOutvoted(isOutvoted);
+        if (ReferenceEquals(_opinions, _detection.Opinions)) return;
+        _opinions = _detection.Opinions;
+        var (before, unreachable) = (_own.View.Unreachable, _opinions.Unreachable());
+        if (unreachable.SetEquals(before)) return;
+        foreach (var node in before.Except(unreachable).Where(node => !_own.State.IsGone(node)).Order())
+            Context.GetLogger().Info("node {0} is reachable again", node);
+        _own.SetUnreachable(unreachable);
+        _publisher.Publish();
     }
 
     // ---- timers
@@ -226,9 +233,9 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _own.RoundBegan();
         _life.On(new LifeEvent.RoundBegan());
         _mismatches.RoundBegan();
-        _store.RoundBegan();
-        _foreign.RoundBegan();
         _upkeep.RoundBegan();
+        if (_search.RoundBegan() is { } chosen && !_settings.Cluster.Seeds.Contains(chosen)) SendSyn(chosen);
+        _founder.RoundBegan();
         NoteSilentPeers();
         SendRoundSyns();
     }
@@ -244,12 +251,22 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         var syn = _messages.Syn();
         var self = _own.Self.Address;
         var chosen = _rounds.Next(_detection.Peers, _detection.Opinions.IsUnreachable, _own.State, self, _detection.NowMs);
-        var awaited = _store.Awaited.Concat(_levels.Unheard(_own.State)).Select(member => member.Address);
         var inDoubt = _addresses.ToAsk(_own.View, _settings.Cluster.Seeds, self);
-        foreach (var address in chosen.Concat(awaited).Concat(inDoubt)) GossiperAt(address).Tell(syn);
+        foreach (var address in chosen.Concat(inDoubt)) GossiperAt(address).Tell(syn);
     }
 
     private void SendSyn(NodeAddress to) => GossiperAt(to).Tell(_messages.Syn());
+
+    private void OnIntroduce(NodeAddress peer)
+    {
+        _search.Introduced(peer);
+        SendSyn(peer);
+    }
+
+    private void OnDirectory(ClusterDirectory directory)
+    {
+        if (_search.OnDirectory(directory) is { } chosen) SendSyn(chosen);
+    }
 
     // ---- messages from peers, in the order of a round
 
@@ -260,7 +277,7 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         switch (gossip)
         {
             case GossipSyn syn: OnSyn(syn); break;
-            case GossipAck ack: OnAck(ack); break;
+            case GossipAck ack: NoteAnswer(ack.From.Node, ack.Suspicions, ack.Clock); break;
             case GossipMarks marks: OnMarks(marks); break;
             case GossipDelta delta: OnDelta(delta); break;
             case Pong pong: _admin.OnPong(pong); break;
@@ -271,10 +288,8 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     // Failure detection also handles its own messages here: heartbeats, pings and suspicions.
     private void NoteSender(IGossip gossip)
     {
-        // A peer of another history cannot confirm that this node is a member.
-        var isRefused = gossip is GossipDelta delta && _store.Refuses(gossip.From.Node, delta.Difference);
-        if (!isRefused) _life.Hear(gossip);
-        if (gossip.From.Node != _own.Self.Id) _own.Change(_levels.Heard(gossip.From, _own.State));
+        _life.Hear(gossip);
+        if (gossip.From.Node != _own.Self.Id) _levels.Heard(gossip.From, _own.State);
         _detection.Hear(gossip, Sender);
     }
 
@@ -282,24 +297,16 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     {
         _clocks.Heard(syn);
         _detection.Hear(syn.Suspicions, Sender);
-        _store.HearSyn(syn, SenderAddress, hasEqualState: syn.Hash == _own.GossipHash);
-        var owesSyn = _foreign.HeardSyn(syn.From.Node);
-        if (!_life.IsServing) owesSyn |= _life.AskedBy(syn.From.Node);
-        if (owesSyn) Sender.Tell(_messages.Syn());
+        if (!_life.IsServing && _life.AskedBy(syn.From.Node)) Sender.Tell(_messages.Syn());
         // An answer would be taken for that of a member that serves.
         if (!_life.IsServing) return;
         Sender.Tell(_messages.AckOrMarks(syn));
     }
 
-    private void OnAck(GossipAck ack)
-    {
-        _store.Agrees(ack.From.Node, SenderAddress);
-        NoteAnswer(ack.From.Node, ack.Suspicions, ack.Clock);
-    }
-
     private void OnMarks(GossipMarks marks)
     {
-        NoteMarks(marks.From.Node, marks.Marks);
+        _exchanging.Add(marks.From.Node);
+        NoteMarks(marks.Marks);
         NoteAnswer(marks.From.Node, marks.Suspicions, marks.Clock);
         Sender.Tell(_messages.FirstDelta(marks.Marks));
     }
@@ -308,14 +315,19 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     {
         if (delta.Marks is { } marks)
         {
-            NoteMarks(delta.From.Node, marks);
+            NoteMarks(marks);
             Sender.Tell(_messages.LastDelta(marks));
+        }
+        // The failure detector's differences show no id, so they only open a round.
+        else if (!_exchanging.Remove(delta.From.Node) && ClusterId.OfDifference(delta.Difference) is null)
+        {
+            if (!_own.State.Merge(delta.Difference).Equals(_own.State)) Sender.Tell(_messages.Syn());
+            return;
         }
         if (delta.Difference.Members.GetValueOrDefault(_own.Self.Id) is { } known) HearOwnIncarnation(known.Incarnation);
         var difference = _names.WithoutNamesake(delta.Difference);
-        if (_store.Merge(delta.From.Node, SenderAddress, difference) is not { } merged) return;
-        _own.Change(merged);
-        if (_life.IsServing && !_own.IsStoreOld && !delta.Difference.Entries.IsEmpty) _rollCalls.Step();
+        _own.Change(_store.Merge(delta.From.Node, difference));
+        if (_life.IsServing && _own is { IsStoreOld: false, Id: not null } && !delta.Difference.Entries.IsEmpty) _rollCalls.Step();
     }
 
     private void NoteAnswer(NodeId peer, ImmutableArray<Suspicion> suspicions, ClockReading clock)
@@ -325,10 +337,8 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _detection.Hear(suspicions, Sender);
     }
 
-    private void NoteMarks(NodeId peer, StateMarks marks)
+    private void NoteMarks(StateMarks marks)
     {
-        _store.Differs(peer);
-        _own.Change(_levels.Met(marks, _own.State));
         if (!_messages.MeetsFormerLife(marks)) return;
         _store.On(new StoreEvent.FormerLifeMet());
         _own.Refute(_own.Self.Incarnation);
@@ -344,14 +354,7 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     {
         _admission.RefusedBy(refused, Sender);
         if (refused.Holder is { } holder) _names.OnRefused(holder);
-        else if (refused.Kind == Refusal.Gone) OnGone(refused.Reason);
-    }
-
-    // The peer may be of a lost history, in which this node has left.
-    private void OnGone(string reason)
-    {
-        if (RingRecovery.Proof(_own.State) is { } proof) Sender.Tell(new GossipDelta(_messages.Origin, proof, null));
-        _life.Refused(reason);
+        else if (refused.Kind == Refusal.Gone) _life.Refused(refused.Reason);
     }
 
     // ---- messages from this node
@@ -359,7 +362,7 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private void OnChangeState(ChangeState change)
     {
         // The sender asks again.
-        if (!_life.IsServing) return;
+        if (!_life.IsServing || _own.Id is null) return;
         _own.Change(change.Apply(_own.State));
         _publisher.Publish();
         Sender.Tell(change);
@@ -379,6 +382,7 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void OnAdopted()
     {
+        _search.StateChanged();
         _detection.StateChanged(_own.Self);
         _publisher.Publish();
     }
@@ -392,25 +396,6 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     }
 
     bool IGossipNode.IsUnreachable(NodeId peer) => _detection.Opinions.IsUnreachable(peer);
-
-    private static LevelVotes LevelVotesOf(DynamoSettings settings, Member self, bool isNew)
-    {
-        var founders = settings.Cluster.Founders;
-        return new LevelVotes(settings.Cluster.HoldsFeatureLevel, isNew)
-        {
-            CoFounders = founders.Contains(self.Id) ? [.. founders.Except([self.Id])] : null,
-        };
-    }
-
-    private static Founding FoundingOf(DynamoSettings settings, Member self, LevelVotes levels)
-    {
-        var hasSeeds = settings.Cluster.Seeds.Any(seed => seed != self.Address);
-        return new Founding(settings.Cluster.Founders, settings.Partitions, settings.Bucket.Quorum.N, hasSeeds)
-        {
-            Id = Context.System.Scheduler.Now.ToUnixTimeMilliseconds(),
-            LevelOf = levels.OfFounding,
-        };
-    }
 
     private static IActorRef GossiperAt(NodeAddress address) => NodePaths.GossiperAt(Context.System, address);
 

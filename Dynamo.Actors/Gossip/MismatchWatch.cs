@@ -12,16 +12,14 @@ namespace Dynamo.Actors.Gossip;
 /// <summary>Acts on <see cref="Mismatches"/>: fences those peers, and takes a rejected node out of service.</summary>
 /// <param name="openRound">Sends a syn, to which the peer responds with its current verdict.</param>
 internal sealed class MismatchWatch(
-    IGossipNode node, ImmutableArray<NodeId> founders, OwnLifecycle life, WarningBoard warnings,
+    IGossipNode node, OwnLifecycle life, WarningBoard warnings,
     Action<NodeAddress> openRound, IActorContext context)
 {
     private readonly Mismatches _mismatches = new();
     private readonly AdmittedPeers _admitted = AdmittedPeers.Of(context.System);
     private (int Rejecters, bool AreMajority) _reported;
-    private bool _isOutvoted;
 
-    private ImmutableArray<NodeId> Ring => node.State.Ring.Serving.IsNone && founders.Contains(node.Self.Id)
-        ? founders : [.. node.State.Ring.Serving.Nodes.Where(owner => !node.State.IsGone(owner))];
+    private ImmutableArray<NodeId> Ring => [.. node.State.Ring.Serving.Nodes.Where(owner => !node.State.IsGone(owner))];
 
     private IEnumerable<NodeAddress> Peers => node.State.Present.Where(m => m.Id != node.Self.Id).Select(m => m.Address);
 
@@ -45,14 +43,6 @@ internal sealed class MismatchWatch(
         if (!_mismatches.Contains(address)) _admitted.Add(address);
     }
 
-    /// <summary>A node that another history has outvoted is out of service too.</summary>
-    public void NoteOutvoted(bool isOutvoted)
-    {
-        if (isOutvoted == _isOutvoted) return;
-        _isOutvoted = isOutvoted;
-        life.On(new LifeEvent.Rejections(_reported.AreMajority || isOutvoted));
-    }
-
     public void RoundBegan()
     {
         if (_mismatches.IsEmpty) return;
@@ -71,7 +61,7 @@ internal sealed class MismatchWatch(
         // Random rounds would take long to reach the majority of a large ring.
         if (before.Rejecters == 0)
             foreach (var peer in Peers) openRound(peer);
-        life.On(new LifeEvent.Rejections(_reported.AreMajority || _isOutvoted));
+        life.On(new LifeEvent.Rejections(_reported.AreMajority));
         var text = $"{Mismatches.Warning}: node {node.Self.Id} serves no requests until its configuration matches";
         if (!_reported.AreMajority) warnings.Clear("rejected");
         else if (warnings.Raise("rejected", text, long.MaxValue)) context.GetLogger().Error("{0}", text);

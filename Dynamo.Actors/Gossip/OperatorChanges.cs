@@ -10,18 +10,15 @@ namespace Dynamo.Actors.Gossip;
 /// <summary>Applies an operator's messages about ring, buckets and grants to the cluster state.</summary>
 internal static class OperatorChanges
 {
-    public static bool Includes(IWireMessage message) =>
-        IsOfRing(message) || message is PatchBucket or ChangeGrants or AuditNote or SwitchLinearizable;
+    public static bool Includes(IWireMessage message) => message is StageChange or StageSplit or ClearChanges or CommitPlan
+        or CommitWhenPossible or PatchBucket or ChangeGrants or AuditNote or SwitchLinearizable;
 
     /// <param name="self">The node that received the message.</param>
     /// <returns>The new state (unchanged if refused) and the answer to send.</returns>
     public static (ClusterState State, IWireMessage Answer) Apply(
         ClusterView view, Member self, DynamoSettings settings, IWireMessage change, DateTimeOffset now)
     {
-        if (!IsOfRing(change) && IsUninformedFounder(view, settings))
-            return (view.State, new AdminRefused($"node {self.Id} {Completeness.Uninformed}"));
-        if (!IsOfRing(change) && !view.State.IsFounded)
-            return (view.State, new AdminRefused($"node {self.Id} has no ring yet"));
+        if (!Completeness.IsFormed(view.State)) return (view.State, new AdminRefused($"node {self.Id} has no ring yet"));
         if (change is ChangeGrants(var grants))
         {
             return Acknowledge(
@@ -52,12 +49,6 @@ internal static class OperatorChanges
             return (view.State, new AdminRefused(e.Message));
         }
     }
-
-    private static bool IsOfRing(IWireMessage message) =>
-        message is StageChange or StageSplit or ClearChanges or CommitPlan or CommitWhenPossible;
-
-    private static bool IsUninformedFounder(ClusterView view, DynamoSettings settings) =>
-        view.Ring.IsNone ? settings.Cluster.Founders.Contains(view.Self) : Completeness.MayLackBucketOptions(view.State);
 
     private static (ClusterState State, IWireMessage Answer) Acknowledge((ClusterState State, string? Refused) result) =>
         (result.State, result.Refused is { } reason ? new AdminRefused(reason) : new Acknowledged());

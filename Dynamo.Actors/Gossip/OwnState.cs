@@ -6,6 +6,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Disasters;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
@@ -21,7 +22,7 @@ namespace Dynamo.Actors.Gossip;
 /// <param name="first">The saved state, with <paramref name="self"/> in it.</param>
 /// <param name="adopted">Called after each change, except one that <see cref="ChangesOnlyPlainEntries"/>.</param>
 internal sealed class OwnState(
-    Member self, ClusterState first, DynamoSettings settings, IStorageEngine engine, OwnStore store, Founding founding,
+    Member self, ClusterState first, DynamoSettings settings, IStorageEngine engine, OwnStore store,
     Action adopted, IActorContext context)
 {
     private readonly Reconciler[] _reconcilers = Reconcilers.Of(settings, engine);
@@ -35,6 +36,9 @@ internal sealed class OwnState(
     public ClusterView View { get; private set; } = new(self.Id, first, []);
 
     public ClusterState State => View.State;
+
+    /// <summary>Null: the node waits for a cluster, and saves no state.</summary>
+    public long? Id { get; private set; } = ClusterId.Of(first);
 
     /// <summary>The hash by which clients know the directory. Of the tagged entries, it covers only the grants.</summary>
     public ulong DirectoryHash { get; private set; }
@@ -51,11 +55,7 @@ internal sealed class OwnState(
     public void Open() => View = View with { State = store.On(new StoreEvent.Opened()) };
 
     /// <summary>Puts the first state in force.</summary>
-    public void Begin()
-    {
-        Adopt(State);
-        _ = SavedState.ClearResizesAsync(engine);
-    }
+    public void Begin() => Adopt(State);
 
     public void RoundBegan()
     {
@@ -93,7 +93,8 @@ internal sealed class OwnState(
 
     /// <summary>Only tagged entries differ, and neither grants nor stop notices are among them.</summary>
     private bool ChangesOnlyPlainEntries(ClusterState state) =>
-        State.Equals(state with { Entries = State.Entries })
+        Id is not null
+        && State.Equals(state with { Entries = State.Entries })
         && _access.Has(state.Entries)
         && StopNotices.AreEqual(State, state);
 
@@ -101,20 +102,21 @@ internal sealed class OwnState(
     private void TakeEntries(ClusterState state)
     {
         View = View with { State = state };
+        Id = ClusterId.Of(state);
         Saver.SaveEntries(View);
         _fence.Use(state);
     }
 
     private void Adopt(ClusterState state)
     {
-        (Self, state) = OwnMember.Adopt(Self, state, founding);
-        if (founding.HasFounded) store.On(new StoreEvent.HistoryTaken());
+        (Self, state) = OwnMember.Adopt(Self, state);
         if (state.Level > View.Level && !View.Ring.IsNone)
             _log.Info("the feature level is now {0}", state.Level.Release());
         state = LeaveFirstIncarnation(state);
         (Self, state) = _mode.Value.EndFormerStop(Self, state);
         state = store.On(new StoreEvent.Adopting(), state);
-        foreach (var reconcile in _reconcilers) state = reconcile(View, state);
+        if (Completeness.IsFormed(state))
+            foreach (var reconcile in _reconcilers) state = reconcile(View, state);
         LogCompletedMoves(state);
         PutInForce(state);
         adopted();
@@ -141,7 +143,8 @@ internal sealed class OwnState(
         // The grants decide which buckets a directory shows, so clients must fetch it again when they change.
         DirectoryHash = GossipDigest.HashOf(state) ^ _access.Policy.Hash;
         _access.StateHash = DirectoryHash;
-        Saver.Save(View);
+        Id = ClusterId.Of(state);
+        if (Id is not null) Saver.Save(View);
         _fence.Use(state);
     }
 }

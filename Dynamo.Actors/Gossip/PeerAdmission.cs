@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Disasters;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
@@ -9,7 +11,7 @@ namespace Dynamo.Actors.Gossip;
 /// <summary>Decides whose gossip this node handles, and tells the other peers why not (docs/decisions/admission.md).</summary>
 internal sealed class PeerAdmission(
     IGossipNode node, Admission admission, LevelVotes levels, NameChecks names, Refusals refusals, MismatchWatch mismatches,
-    OwnStore store, OwnLifecycle life)
+    ClusterSearch search, OwnLifecycle life, bool isLone)
 {
     /// <returns>Null: the actor is in this process, as in tests.</returns>
     public static NodeAddress? AddressOf(IActorRef sender) =>
@@ -38,26 +40,60 @@ internal sealed class PeerAdmission(
         mismatches.RefusedBy(refused, sender);
     }
 
+    // The id is compared before all that could end a node: its name, its level and its removal concern only its own cluster.
     private bool IsAdmitted(IGossip gossip, Origin from, NodeAddress? at, IActorRef sender)
     {
         var refusal = admission.WhyNot(from, isAnswer: gossip is GossipMarks or GossipDelta, node.State);
+        if (refusal is not (Refusal.OtherCluster or Refusal.OtherSecret) && IsOfOtherId(gossip, at, sender)) return false;
         if (refusal is null && at is { } address && !HostReach.IsMutual(node.Self.Address.Host, address.Host)) refusal = Refusal.OutOfReach;
         if (gossip is GossipSyn syn && refusal is (null or Refusal.OtherSettings))
         {
             if (!Agrees(syn, from, at, sender)) return false;
             refusal = admission.WhyNot(from, isAnswer: false, node.State);
         }
+        if (refusal is null && IsKeptOut(gossip, at, sender)) return false;
+        if (refusal is null or Refusal.Gone && !HaveBothChosen(gossip, at)) return false;
         if (refusal is not { } kind) return true;
-        if (kind == Refusal.Gone && gossip is GossipSyn ofGone)
-        {
-            // The peer may be a member in the history that the operator wants, and would end if it were told to.
-            if (store.IsForeign(ofGone)) return true;
-            if (store.IsOutvoted) return false;
-        }
+
         NodeMetrics.GossipRefused.Add(kind);
         if (at is { } peer) mismatches.Refused(from.Node, peer, kind);
         if (gossip is GossipSyn) Refuse(kind, from, at, refusals.ReasonOf(kind, from, at, node.Self, node.State), sender);
         return false;
+    }
+
+    private bool IsOfOtherId(IGossip gossip, NodeAddress? at, IActorRef sender)
+    {
+        var theirs = gossip switch
+        {
+            GossipSyn syn => ClusterId.OfSyn(syn.Settings),
+            GossipDelta delta => ClusterId.OfDifference(delta.Difference),
+            _ => null,
+        };
+        // A heartbeat or a ping shows no id, so it counts as its address last did. The messages of a round settle it anew.
+        if (theirs is null) return gossip is not (GossipSyn or GossipAck or GossipMarks) && at is { } known && mismatches.IsOfOtherCluster(known);
+        if (search.Id is not { } own || own == theirs) return false;
+
+        NodeMetrics.GossipRefused.Add(Refusal.OtherCluster);
+        if (at is { } peer) mismatches.Refused(gossip.From.Node, peer, Refusal.OtherCluster);
+        var reason = $"they are of different clusters named '{gossip.From.Cluster}': the id is {own} at {node.Self.Address}, and "
+            + $"{theirs} at {at}. To move a node, start it empty, or with the file is-a-copy to bring its records";
+        Refuse(Refusal.OtherCluster, gossip.From, at, reason, sender);
+        return true;
+    }
+
+    private bool IsKeptOut(IGossip gossip, NodeAddress? at, IActorRef sender)
+    {
+        if (!isLone || SoleFounder.WhyClosed(node.Self.Id, gossip.From.Node, node.State) is not { } reason) return false;
+        Refuse(Refusal.OtherSettings, gossip.From, at, reason, sender);
+        return true;
+    }
+
+    // Until then the two exchange no state, and a waiting node does not pass for the member whose name it has.
+    private bool HaveBothChosen(IGossip gossip, NodeAddress? at)
+    {
+        var isWaiting = gossip is GossipSyn opening && ClusterId.IsWaiting(opening.Settings);
+        if (gossip is GossipSyn && at is { } caller) search.CalledBy(gossip.From.Node, caller, isWaiting);
+        return !isWaiting && search.Admits(at);
     }
 
     private bool Agrees(GossipSyn syn, Origin from, NodeAddress? at, IActorRef sender)
@@ -84,7 +120,7 @@ internal sealed class PeerAdmission(
     private bool IsTooOld(IGossip gossip, NodeAddress? at, IActorRef sender)
     {
         var from = gossip.From;
-        if (!levels.IsTooOld(from, node.State)) return false;
+        if (!LevelVotes.IsTooOld(from, node.State)) return false;
         NodeMetrics.GossipRefused.Add(Refusal.OtherProtocol);
         if (gossip is not (GossipSyn or GossipAck or GossipMarks)) return true;
         if (levels.MustYield(from, node.State))

@@ -30,9 +30,7 @@ internal static class Reconcilers
             (_, state) => FormerNames.Track(state, site, settings.Storage.Rename?.FormerName),
             (former, state) => BucketMove.Track(former.State, state, former.Self, defaults),
             (former, state) => FeedRules.RenewAfterRemovals(former, state, engine.Gaps, defaults),
-            (_, state) => FeedRules.RenewAfterRecovery(state),
             (former, state) => engine.IsVolatile ? state : PossibleLoss.RecordRemovals(former.State, state, defaults),
-            (former, state) => Lineage.Track(former.State, state),
         ];
     }
 }

@@ -32,7 +32,7 @@ internal sealed class Refusals(string cluster, ILoggingAdapter log, WarningBoard
     {
         if (kind == Refusal.Gone) return;
         var of = Named(from.Node, at);
-        LogOnce(kind == Refusal.OtherCluster
+        LogOnce(from.Cluster != cluster
             ? $"refused gossip from {of} of cluster '{from.Cluster}': this node belongs to '{cluster}' (dynamo.cluster.name, seeds)"
             : $"refused gossip from {of}: {reason}");
         warnings.Raise($"refused {of}", $"{of} is refused: {reason}", nowMs + RefusalShownMs);

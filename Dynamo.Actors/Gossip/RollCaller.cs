@@ -60,7 +60,6 @@ internal sealed class RollCaller
 
     private RollCalls Calls => new(_node.State);
 
-    private long WallMs => _system.Scheduler.Now.ToUnixTimeMilliseconds();
 
     private AnswerLog Answers => _store.Lifecycle.Answers;
 
@@ -98,7 +97,6 @@ internal sealed class RollCaller
 
     private TaggedEntries? DueCall()
     {
-        if (_store.Lifecycle.LacksRollCalls(_node.State)) return _store.Lifecycle.FirstRollCall(_node.State, WallMs);
         var members = _node.State.Present.Count();
         var isTime = _node.NowMs >= _answeredAtMs + (_intervalMs * Math.Max(1, members / MembersPerInterval));
         var isNeeded = _engine.Tombstones > 0 || Answers.IsTrusted;

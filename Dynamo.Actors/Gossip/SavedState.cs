@@ -11,6 +11,9 @@ namespace Dynamo.Actors.Gossip;
 /// <summary>The cluster state saved in a node's store: a restarted node knows its cluster, and ring and buckets survive a stop of all nodes.</summary>
 internal static class SavedState
 {
+    /// <summary>The row of an <see cref="OpenedStore"/> that waits for a cluster.</summary>
+    public const string WaitingName = "waiting";
+
     private const string Name = "cluster";
 
     /// <exception cref="StoreException">The saved state is damaged. Starting without it could cost the node its ring, so the node does not start.</exception>
@@ -30,16 +33,16 @@ internal static class SavedState
         return StateMigration.Apply(resized ?? state, settings.Node.Id, FactsOf(engine));
     }
 
-    /// <summary>Call after the first save, which has the changes of N that <see cref="Load(IStorageEngine, DynamoSettings)"/> took from that row.</summary>
-    public static Task ClearResizesAsync(IStorageEngine engine) =>
-        engine.GetMeta(StateMigration.ResizesName) is { Length: > 1 }
-            ? engine.SetMetaAsync(StateMigration.ResizesName, StateMigration.NoResizes) : Task.CompletedTask;
+    /// <summary>The row <see cref="WaitingName"/> once the store has a cluster.</summary>
+    public static byte[] JoinedBy(IStorageEngine engine)
+    {
+        var to = new ByteWriter();
+        to.Fixed64(engine.Store.Value);
+        return to.ToArray();
+    }
 
     public static StoreFacts FactsOf(IStorageEngine engine) =>
-        new(engine.Store, engine.Gaps, engine.IsVolatile, engine.IsCopy, engine.SetAside > 0)
-        {
-            HasRecords = engine.Figures.Keys > 0,
-        };
+        new(engine.Store, engine.Gaps, engine.IsVolatile, engine.IsCopy, engine.SetAside > 0);
 
     internal static T? Load<T>(IStorageEngine engine, DynamoSettings settings, string name, ItemReader<T> read)
     {
@@ -67,7 +70,13 @@ internal static class SavedState
         // A crash may keep only the first writes. Moves cannot be derived from a state that has the new N already, a ring
         // without its roll call looks like a missed call, and a wider scope without its site marks looks complete.
         var sections = Enumerable.Reverse(SectionCodec.All).Where(section => !section.IsEmpty(state));
-        return Task.WhenAll([.. sections.Select(section => Save(section.Name, section.Write)), Save(Name, StateCodec.Write)]);
+        List<Task> writes = [.. sections.Select(section => Save(section.Name, section.Write)), Save(Name, StateCodec.Write)];
+        // The state replaces these rows, so they go last.
+        if (engine.GetMeta(StateMigration.ResizesName) is { Length: > 1 })
+            writes.Add(engine.SetMetaAsync(StateMigration.ResizesName, StateMigration.NoResizes));
+        if (!engine.GetMeta(WaitingName).AsSpan().SequenceEqual(JoinedBy(engine)))
+            writes.Add(engine.SetMetaAsync(WaitingName, JoinedBy(engine)));
+        return Task.WhenAll(writes);
 
         Task Save(string name, Action<ByteWriter, ClusterState> write)
         {

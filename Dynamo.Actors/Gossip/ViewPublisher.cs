@@ -14,7 +14,6 @@ internal sealed class ViewPublisher(
     OwnState own, OwnLifecycle life, SavedAddresses addresses, Clocks clocks, RollCaller rollCalls,
     ImmutableArray<IActorRef> listeners, ActorSystem system)
 {
-    private readonly StoreFence _fence = StoreFence.Of(system);
     private readonly AccessControl _access = AccessControl.Of(system);
 
     /// <summary>Sends the view to the listeners, if the node serves.</summary>
@@ -25,14 +24,11 @@ internal sealed class ViewPublisher(
         Tell(own.View);
     }
 
-    /// <inheritdoc cref="StoreFence.NoteOutvoted"/>
-    public void NoteOutvoted(bool isOutvoted) => _fence.NoteOutvoted(isOutvoted);
-
     /// <summary>Tells the node's endpoints whether they may rely on its grants.</summary>
     public void NoteWhetherGrantsAreCurrent()
     {
         var isInTouch = _access.Policy.IsOpen ? life.ShowsDirectory : life.IsServing;
-        _access.SetCurrent(isInTouch && Completeness.IsFormed(own.State));
+        _access.SetCurrent(isInTouch && own.Id is not null);
     }
 
     /// <summary>Tells the listeners if the node has begun or ceased to serve, or hides other members than before.</summary>

@@ -29,14 +29,15 @@ internal static class DynamoNode
             throw new ArgumentException(
                 $"the actor system of a node is named '{NodePaths.SystemName}', not '{system.Name}': its name is part of the node's address", nameof(system));
         }
-        StoreFence.Of(system).Use(SavedState.Load(engine, settings));
+        SavedDefaults.Check(engine, settings);
+        StoreFence.Of(system).Use(OpenedStore.Of(engine, settings).State);
         InFlightBudget.Of(system).Limit = NodeSizing.Of(settings).RequestBytes;
         MessageGates.Of(system).Open = holder => new ClientGate(system, holder);
         var extended = (ExtendedActorSystem)system;
         var address = extended.Provider.DefaultAddress;
-        var status = settings.Cluster.Founders.Contains(settings.Node.Id) ? MemberStatus.Up : MemberStatus.Joining;
         var self = new Member(
-            settings.Node.Id, new NodeAddress(address.Host, address.Port ?? 0), Incarnation: 1, status, settings.Node.Zone, settings.Node.Weight);
+            settings.Node.Id, new NodeAddress(address.Host, address.Port ?? 0), Incarnation: 1, MemberStatus.Joining,
+            settings.Node.Zone, settings.Node.Weight);
         processors ??= () => IdleProcessors.Spare;
         return system.ActorOf(NodeActor.Props(settings, engine, self, Reception.Open(system).Receptionist, processors).WithDispatcher(WireConfig.Dispatcher), NodePaths.Root);
     }

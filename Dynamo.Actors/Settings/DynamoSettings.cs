@@ -18,6 +18,9 @@ internal sealed record NodeSettings(NodeId Id, string Zone, int Weight);
 internal sealed record ClusterSettings(string Name, ImmutableArray<byte> Secret, ImmutableArray<NodeAddress> Seeds, ImmutableArray<NodeId> Founders)
 {
     public bool HoldsFeatureLevel { get; init; }
+
+    /// <summary>The node has neither founders nor seeds, so it is its own founder, and needs no init.</summary>
+    public bool IsLone { get; init; }
 }
 
 internal sealed record LimitSettings(RequestLimits Requests, int InFlight, int ReplicaQueue, int BatchBytes, int RecordBytes);
@@ -215,9 +218,11 @@ public sealed partial record DynamoSettings
         var founders = cluster.TextList("founders");
         foreach (var founder in founders)
             if (!NodeName().IsMatch(founder)) throw cluster.Refused("founders", $"node names (got '{founder}')");
-        if (founders.Count == 0 && seeds.IsEmpty) founders = [self.Name];
+        var isLone = founders.Count == 0 && seeds.IsEmpty;
+        if (isLone) founders = [self.Name];
         return new ClusterSettings(name, [.. Encoding.UTF8.GetBytes(secret)], seeds, [.. founders.Select(f => new NodeId(f))])
         {
+            IsLone = isLone,
             HoldsFeatureLevel = cluster.OneOf("hold-feature-level", ("on", true), ("off", false)),
         };
     }

@@ -31,6 +31,7 @@ internal static class ChangeLog
         StageChange { Kind: ChangeKind.Replace } replace => $"replace {replace.Node} by {replace.By}",
         StageChange { Kind: ChangeKind.ForceRemove } remove => $"force-remove {remove.Node}",
         StageChange stage => $"{(stage.Kind == ChangeKind.Join ? "join" : "leave")} {stage.Node}",
+        InitRequest init => init.FromCopies ? "init --from-copies" : "init",
         StageSplit => "split",
         CommitWhenPossible commit => $"{InWords(commit.Plan)} --when-possible",
         ClearChanges => "clear",

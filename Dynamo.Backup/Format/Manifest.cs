@@ -6,6 +6,7 @@ using Dynamo.Core.Access;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 
@@ -119,16 +120,6 @@ public sealed record Manifest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal long Founding { get; init; }
 
-    /// <summary>The foundings that the cluster had merged with or restored when the backup began.</summary>
-    [JsonInclude]
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    internal IReadOnlyList<long>? FormerFoundings { get; init; }
-
-    /// <summary>The first ring epoch after the cluster's last recovery. Absent if it has had none.</summary>
-    [JsonInclude]
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    internal long RecoveryEpoch { get; init; }
-
     /// <summary>The cluster reported a possible loss, so an older backup may hold writes that this one lacks.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -158,7 +149,7 @@ public sealed record Manifest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<string>? OtherIndexSites { get; init; }
 
-    internal Lineage Lineage => new(Cluster, Founding, FormerFoundings ?? []);
+    internal ClusterIdentity Owner => new(Cluster, Founding);
 
     [JsonIgnore]
     public long Records => PartChain.Of(Parts).Sum(chain => chain.Content.Records);
@@ -205,7 +196,7 @@ public sealed record Manifest(
             var backup = JsonSerializer.Deserialize<Manifest>(content, Json)!;
             if (backup.Grants?.Any(grant => grant is null) == true) throw new FormatException("a grant is null");
             if (backup.OtherIndexSites?.Any(site => site is null) == true) throw new FormatException("a site is null");
-            return backup.Lineage.Foundings.All(id => id >= 0) ? backup : throw new FormatException("negative founding id");
+            return backup.Founding >= 0 ? backup : throw new FormatException("negative founding id");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
         {

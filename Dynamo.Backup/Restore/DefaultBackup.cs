@@ -9,37 +9,26 @@ namespace Dynamo.Backup.Restore;
 internal static class DefaultBackup
 {
     /// <param name="all">Oldest first.</param>
-    /// <returns>The choice, and a warning for each other cluster of the same name whose backups it skips.</returns>
-    /// <exception cref="BackupException">There is none, or all with the cluster's name have failed.</exception>
-    public static (string Name, IReadOnlyList<string> Warnings) Choose(IReadOnlyList<NamedBackup> all, Lineage cluster)
+    /// <param name="cluster">The name of the cluster that is restored.</param>
+    /// <exception cref="BackupException">There is none, all have failed, or those of several clusters could be meant.</exception>
+    public static string Choose(IReadOnlyList<NamedBackup> all, string cluster)
     {
-        all = [.. all.Where(b => !b.Backup.IsSalvage)];
-        var name = all.Any(b => b.Backup.Cluster == cluster.Cluster) ? cluster.Cluster
-            : all.Where(b => !b.Backup.IsInDoubt).Select(b => b.Backup.Cluster).LastOrDefault()
-            ?? throw new BackupException("there is no usable backup in the target: see 'dynamo admin backup --list'");
-        var named = all.Where(b => b.Backup.Cluster == name).ToArray();
-        var usable = named.Where(b => !b.Backup.IsInDoubt).ToArray();
-        if (usable is [])
-        {
-            throw new BackupException($"every backup of the cluster {name} has failed, and may lack writes: to use the "
-                + $"newest, pass --backup {named[^1].Name}");
-        }
-        // Empty backups come last: a scheduled job makes one on a rebuilt cluster that still waits for its restore.
-        var chosen = Heads(usable.Where(b => cluster.Owns(b.Backup.Lineage))).Concat(Heads(usable))
-            .OrderBy(b => b.Backup.Records == 0).First();
-        var skipped = Heads(named.Where(b => !chosen.Backup.Lineage.Owns(b.Backup.Lineage)).OrderBy(b => !b.Backup.IsInDoubt));
-        return (chosen.Name, [.. skipped.Select(other =>
-            $"the cluster {name} was founded more than once: using the backup {chosen.Name} "
-            + $"({Plural.Records(chosen.Backup.Records)}). For that of another founding "
-            + $"({Plural.Records(other.Backup.Records)}), pass --backup {other.Name}")]);
-    }
+        NamedBackup[] candidates = [.. all.Where(b => !b.Backup.IsSalvage)];
+        if (candidates.Any(b => b.Backup.Cluster == cluster)) candidates = [.. candidates.Where(b => b.Backup.Cluster == cluster)];
+        if (candidates is []) throw new BackupException("there is no usable backup in the target: see 'dynamo admin backup --list'");
 
-    /// <summary>The last backup of each separate history, in reverse order.</summary>
-    private static List<NamedBackup> Heads(IEnumerable<NamedBackup> backups)
-    {
-        var heads = new List<NamedBackup>();
-        foreach (var next in backups.Reverse())
-            if (!heads.Exists(head => head.Backup.Lineage.Owns(next.Backup.Lineage))) heads.Add(next);
-        return heads;
+        // A scheduled job makes empty backups of a rebuilt cluster that still waits for its restore.
+        var owners = candidates.GroupBy(b => b.Backup.Owner).Where(own => own.Any(b => b.Backup.Records > 0)).ToArray();
+        if (owners.Length > 1)
+        {
+            var choices = owners.Select(own => own.LastOrDefault(b => !b.Backup.IsInDoubt, own.Last()))
+                .Select(b => $"{b.Name} of {b.Backup.Owner} with {Plural.Records(b.Backup.Records)}");
+            throw new BackupException(
+                $"the target has backups of several clusters, so pass --backup. The newest are {string.Join("; ", choices)}");
+        }
+        if (owners is [var only]) candidates = [.. only];
+        return candidates.Where(b => !b.Backup.IsInDoubt).Select(b => b.Name).LastOrDefault() ?? throw new BackupException(
+            $"every backup of the cluster {candidates[^1].Backup.Cluster} has failed, and may lack writes: to use the newest, "
+            + $"pass --backup {candidates[^1].Name}");
     }
 }

@@ -24,10 +24,8 @@ internal sealed class IndexFence(
     public static bool IsRebuild(Manifest backup, RestoreOptions options, ClusterDirectory cluster)
     {
         if (options.Bucket is not null || backup.IsSalvage) return false;
-        var lineage = Lineage.Of(cluster.ClusterName, cluster.State);
-        // A renamed cluster keeps its founding.
-        var isRenamed = backup.Founding != Lineage.NoId && lineage.Foundings.Contains(backup.Founding);
-        return !lineage.Owns(backup.Lineage) && !isRenamed;
+        // A renamed cluster keeps its founding, unless that is the 0 which all old clusters share.
+        return backup.Founding != cluster.State.Header.FoundingId || (backup.Founding == 0 && backup.Cluster != cluster.ClusterName);
     }
 
     /// <summary>The filled buckets that may have an index: those that have a feed, or are about to get one.</summary>

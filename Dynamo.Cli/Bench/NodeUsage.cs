@@ -28,7 +28,7 @@ internal sealed class NodeUsage : IDisposable
     {
         // Closed again at once: the timers of its actor system would count as the client's CPU time.
         await using var admin = DynamoAdmin.Open(options);
-        var cluster = await Contacts.FirstAsync(contacts, Limit, contact => admin.ClusterAsync(contact, Limit, cancellation));
+        var (_, cluster) = await Contacts.FindAsync(contacts, admin, Limit, cancellation);
         var statuses = await admin.Nodes.StatusesAsync(cluster.Directory, Limit, cancellation);
         return new NodeUsage([.. statuses.Values], cluster.Present.All(m => HostReach.Of(m.Address.Host) == AddressReach.Loopback));
     }

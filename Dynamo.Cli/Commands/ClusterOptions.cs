@@ -47,6 +47,6 @@ internal sealed class ClusterOptions
     {
         var timeout = Timeout(parsed);
         var contacts = await ContactsAsync(parsed, cancellation);
-        return await Contacts.FirstAsync(contacts, timeout, async contact => (contact, await admin.ClusterAsync(contact, timeout, cancellation)));
+        return await Contacts.FindAsync(contacts, admin, timeout, cancellation);
     }
 }

@@ -33,15 +33,6 @@ internal static class DownCommand
     public static async Task StopAsync(ClusterFolder folder, LocalCluster cluster)
     {
         var running = cluster.Nodes.Count(NodeProcesses.IsRunning);
-        try
-        {
-            // The next 'dynamo up' has no node to ask before it starts the founder.
-            cluster = await RingGrowth.NoteAsync(folder, cluster, LocalStart.Admin());
-        }
-        catch (Exception e) when (e is FailedException or UsageException)
-        {
-            // Neither a full disk nor a missing certificate may keep the nodes from stopping.
-        }
         var ended = await NodeProcesses.StopAsync(cluster.Nodes);
         Console.Out.WriteLine($"Stopped {running} node{(running == 1 ? "" : "s")}{(ended.Count > 0 ? $"; {string.Join(", ", ended)} did not stop in time and had to be killed" : "")}.");
         try

@@ -31,9 +31,6 @@ internal sealed record LocalCluster(
     /// <summary>So many clusters share the machine's memory; null: one.</summary>
     public int? Datacenters { get; init; }
 
-    /// <summary>True: other nodes have joined the only founder, so the nodes are configured without founders.</summary>
-    public bool? HasOutgrownFounder { get; init; }
-
     [JsonIgnore]
     public IReadOnlyList<LocalNode> Present => [.. Nodes.Where(n => !n.IsGone)];
 

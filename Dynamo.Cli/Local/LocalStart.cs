@@ -1,6 +1,7 @@
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -63,7 +64,6 @@ internal static class LocalStart
         if (busy.Length > 0 && (running.Length == 0 || asked.Add is not null || busy.Length == missing.Length)) throw new FailedException(busy[0].Why!);
         missing = [.. missing.Except(busy.Select(b => b.Node))];
         await NodeFiles.CheckOwnAsync(folder, cluster, missing, cancellation);
-        cluster = await RingGrowth.NoteAsync(folder, cluster, admin);
         folder.Save(cluster);
         NodeFiles.Write(folder, cluster, missing);
 
@@ -85,8 +85,6 @@ internal static class LocalStart
             folder.Save(cluster.With(started.Select(n => n.Stopped())));
             throw;
         }
-        cluster = await RingGrowth.NoteAsync(folder, cluster, admin);
-        folder.Save(cluster);
         failures = [.. busy.Select(b => b.Why!), .. failures];
         return failures.Count == 0 ? cluster : throw new FailedException($"{string.Join("; ", failures)}. The other nodes run in the background: 'dynamo down --dir {ShellQuoting.Quote(folder.Path)}' stops them");
     }
@@ -168,7 +166,7 @@ internal static class LocalStart
         var failures = new List<string>();
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(ReadyLimit);
-        for (var timeout = FirstAskLimit; !await IsAgreedAsync(admin, awaited, timeout); timeout = Min(timeout * 1.25, AskLimit))
+        for (var timeout = FirstAskLimit; !await IsAgreedAsync(admin, cluster, awaited, timeout); timeout = Min(timeout * 1.25, AskLimit))
         {
             if (awaited.Find(n => !NodeProcesses.IsRunning(n)) is { } dead)
             {
@@ -203,22 +201,29 @@ internal static class LocalStart
         var statuses = await StatusesAsync(admin, nodes, AskLimit);
         var silent = nodes.Where((_, i) => statuses[i] is null).Select(n => $"node {n.Name} (process {n.ProcessId})").ToArray();
         if (silent.Length > 0) return $"{string.Join(" and ", silent)} did not answer";
-        var outvoted = nodes.Where((_, i) => Readiness.IsOutvoted(statuses[i]!)).Select(n => $"node {n.Name}").ToArray();
-        if (outvoted.Length == 0) return "the nodes did not agree on the ring";
-        return $"{string.Join(" and ", outvoted)}, on the other side of a recovery, did not rejoin";
+        var unready = nodes.Zip(statuses, (node, status) => Readiness.WhyNot(status!) is { } why ? $"node {node.Name} ({why})" : null);
+        return unready.OfType<string>().FirstOrDefault() is { } first ? $"{first} did not join" : "the nodes did not agree on the ring";
     }
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
-    private static async Task<bool> IsAgreedAsync(DynamoAdmin admin, List<LocalNode> nodes, TimeSpan timeout)
+    private static async Task<bool> IsAgreedAsync(DynamoAdmin admin, LocalCluster cluster, List<LocalNode> nodes, TimeSpan timeout)
     {
         var statuses = await StatusesAsync(admin, nodes, timeout);
         if (statuses.All(s => s is { RingEpoch: > 0 } && s.StateHash == statuses[0]!.StateHash && s.Members >= nodes.Count
             && !nodes.Exists(n => s.Unreachable.Contains(new NodeId(n.Name)))))
             return true;
-        Introduce(admin, nodes, statuses);
+        string[] waiting = [.. statuses.OfType<NodeStatus>().Select(Readiness.WhyWaiting).OfType<string>()];
+        if (waiting.Length == cluster.Present.Count) await InitAsync(admin, NodeAddress.Parse(nodes[0].Address), waiting);
+        else Introduce(admin, nodes, statuses);
         return false;
     }
+
+    // The folder has all of the cluster's nodes, so no other node can have the cluster that they wait for.
+    private static Task<InitResult> InitAsync(DynamoAdmin admin, NodeAddress contact, string[] warnings) =>
+        Array.Exists(warnings, warning => warning.Contains(Joining.FromCopies, StringComparison.Ordinal))
+            ? admin.InitFromCopiesAsync(contact, acceptsAbsent: false, ReadyLimit)
+            : admin.InitAsync(contact, ReadyLimit);
 
     // Gossip alone needs several rounds of a second each, so nodes that differ are told to gossip at once.
     private static void Introduce(DynamoAdmin admin, List<LocalNode> nodes, NodeStatus?[] statuses)

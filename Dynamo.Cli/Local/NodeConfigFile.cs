@@ -63,7 +63,8 @@ internal static partial class NodeConfigFile
         if (cluster.Zones is > 0 and var zones)
             yield return ("dynamo.node.zone", $"z{(cluster.Nodes.TakeWhile(n => n.Name != node.Name).Count() % zones) + 1}");
         yield return ("dynamo.cluster.name", Quoted(cluster.Name));
-        yield return ("dynamo.cluster.founders", List(cluster.HasOutgrownFounder == true ? [] : cluster.FounderNames));
+        var present = cluster.Present.Select(n => n.Name).ToArray();
+        yield return ("dynamo.cluster.founders", List(present.Intersect(cluster.FounderNames).ToArray() is [_, ..] founders ? founders : present));
         yield return ("dynamo.cluster.seeds", List(cluster.Present.Select(n => n.Address)));
         // One node can never meet a quorum of two, so a cluster that starts with one keeps one copy until 'dynamo admin bucket' changes that.
         if (cluster.FounderNames.Count == 1)

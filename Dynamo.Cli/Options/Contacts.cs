@@ -2,6 +2,8 @@ using System.Net;
 using System.Net.Sockets;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
+using Dynamo.Client.Admin;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Remoting;
 
@@ -12,7 +14,11 @@ internal static class Contacts
 {
     public const string Variable = "DYNAMO_CONTACT";
 
-    private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(250);
+    // How long the first contact is awaited once the cluster is known.
+    private static readonly TimeSpan FirstLimit = TimeSpan.FromMilliseconds(250);
+
+    // How long the others are awaited until then, as by a client's attempt timeout.
+    private static readonly TimeSpan OthersLimit = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan NameLimit = TimeSpan.FromMilliseconds(500);
 
     // A process that has just started takes long for its first handshake.
@@ -36,35 +42,31 @@ internal static class Contacts
         }
     }
 
-    /// <summary>
-    /// Asks the contacts until one answers: each a moment after the one before, and all within one time limit, so that a contact that is down costs little.
-    /// </summary>
-    /// <param name="ask">Changes nothing: several contacts may be asked at once.</param>
+    /// <summary>Asks all contacts, and returns one of the cluster that they mean. Waiting nodes come last.</summary>
     /// <exception cref="DynamoUnavailableException">No contact answered.</exception>
-    public static async Task<T> FirstAsync<T>(IReadOnlyList<NodeAddress> contacts, TimeSpan timeout, Func<NodeAddress, Task<T>> ask)
+    /// <exception cref="DynamoBadRequestException">The contacts belong to different clusters.</exception>
+    public static async Task<(NodeAddress Contact, ClusterInfo Cluster)> FindAsync(
+        IReadOnlyList<NodeAddress> contacts, DynamoAdmin admin, TimeSpan timeout, CancellationToken cancellation)
     {
-        var longest = timeout / (2 * contacts.Count);
-        var pause = longest < Stagger ? longest : Stagger;
-        var limit = Task.Delay(timeout);
-        var left = new Queue<NodeAddress>(contacts);
-        var asked = new List<Task<T>>();
-        while (left.Count > 0 || asked.Count > 0)
+        var asked = contacts.Distinct().ToDictionary(contact => NodeQuestions.MaybeAsync(() => admin.ClusterAsync(contact, timeout, cancellation)));
+        var responses = new OrderedDictionary<ClusterSighting, (NodeAddress Contact, ClusterInfo Cluster)>();
+        Task? limit = null;
+        while (asked.Count > 0 && !IsSettled())
         {
-            if (left.TryDequeue(out var next)) asked.Add(ask(next));
-            Task[] open = [.. asked, left.Count > 0 ? Task.Delay(pause) : limit];
-            var ended = await Task.WhenAny(open);
-            if (ended == limit) break;
-            if (ended is not Task<T> answer || !asked.Remove(answer)) continue;
-            try
-            {
-                return await answer;
-            }
-            catch (DynamoUnavailableException)
-            {
-                // Another contact may answer.
-            }
+            var ended = await Task.WhenAny(limit is null ? asked.Keys : asked.Keys.Append(limit));
+            if (ended is not Task<ClusterInfo?> response || !asked.Remove(response, out var contact)) break;
+            if (await response is not { Directory: var directory } cluster) continue;
+            responses[new(directory.ClusterName, directory.Node, directory.State)] = (contact, cluster);
+            limit ??= Task.Delay(ClusterChoice.IsDecided(contacts, responses.Keys) ? FirstLimit : OthersLimit, CancellationToken.None);
         }
-        throw await DynamoUnavailableException.NoAnswerAsync(contacts, timeout, TlsFromEnvironment.Read());
+        if (responses.Count == 0) throw await DynamoUnavailableException.NoAnswerAsync(contacts, timeout, TlsFromEnvironment.Read());
+        var clusters = ClusterChoice.Among(responses.Keys);
+        if (clusters.Length > 1) throw new DynamoBadRequestException(ClusterChoice.Conflict("contacts", clusters));
+        var usable = responses.Where(one => clusters.Length == 0 || (one.Key.IsFormed && one.Key.Identity == clusters[0].Identity));
+        return usable.Select(one => one.Value).MinBy(one => contacts.Index().First(given => given.Item == one.Contact).Index);
+
+        // Some commands are about the contact itself, so the first one has its time to respond.
+        bool IsSettled() => !asked.ContainsValue(contacts[0]) && ClusterChoice.IsDecided(contacts, responses.Keys);
     }
 
     /// <summary>

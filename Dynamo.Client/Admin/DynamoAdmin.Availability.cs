@@ -55,7 +55,7 @@ public sealed partial class DynamoAdmin
     public async Task<IReadOnlyList<string>> ZoneStopObstaclesAsync(
         NodeAddress contact, string zone, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var directory = await _nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var directory = await _nodes.FormedDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         var zones = directory.State.Present.Where(member => member.Zone.Length > 0).ToLookup(m => m.Zone, m => m.Id);
         if (zones.Contains(zone))
             return (await CheckStopAsync(directory, [.. zones[zone]], timeout, cancellation).ConfigureAwait(false)).Obstacles;
@@ -67,7 +67,13 @@ public sealed partial class DynamoAdmin
     private async Task<(string[] Obstacles, StopLeaseVote? Vote)> CheckStopAsync(
         NodeAddress contact, NodeId node, TimeSpan timeout, CancellationToken cancellation)
     {
-        var directory = await _nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var directory = await _nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        if (!Completeness.IsFormed(directory.State))
+        {
+            // A node that waits for a cluster is in no quorum.
+            if (directory.Node == node) return ([], null);
+            directory = await _nodes.FormedDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        }
         if (directory.State.IsGone(node))
         {
             var isKnown = directory.Node != node

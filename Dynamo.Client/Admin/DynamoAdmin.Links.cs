@@ -185,7 +185,7 @@ public sealed partial class DynamoAdmin
     private async Task<(string Name, LinkState Links, OrderConfirmation Confirmation)> OrderAsync(
         NodeAddress contact, IWireMessage order, TimeSpan timeout, CancellationToken stop)
     {
-        var directory = await _nodes.RingDirectoryAsync(contact, timeout, stop).ConfigureAwait(false);
+        var directory = await _nodes.FormedDirectoryAsync(contact, timeout, stop).ConfigureAwait(false);
         var report = await _nodes.AskLinksAsync(contact, order, timeout, stop).ConfigureAwait(false);
         return (directory.ClusterName, report.State, new(_nodes, contact, report.State, timeout, stop));
     }

@@ -13,7 +13,7 @@ public sealed partial class DynamoAdmin
     /// <inheritdoc cref="StatusAsync"/>
     public async Task SplitAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var before = await _nodes.RingDirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
+        var before = await _nodes.FormedDirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
         await _nodes.AskGossiperAsync<ChangeAccepted>(node, StageSplit.Instance, timeout, cancellation).ConfigureAwait(false);
         await UntilSavedAsync(before, SavedChange.OfSplit(before.State), timeout, cancellation).ConfigureAwait(false);
     }
@@ -32,7 +32,7 @@ public sealed partial class DynamoAdmin
     public async Task<IReadOnlyList<NodeId>> CommitWhenPossibleAsync(
         NodeAddress contact, PlanReport plan, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var cluster = await _nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var cluster = await _nodes.FormedDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         var accepted = await _nodes.AskGossiperAsync<ChangeAccepted>(
             contact, new CommitWhenPossible(new(plan.BaseEpoch, plan.Plan.Id)), timeout, cancellation).ConfigureAwait(false);
         await UntilSavedAsync(cluster, SavedChange.OfWaitingPlan(cluster.State), timeout, cancellation).ConfigureAwait(false);

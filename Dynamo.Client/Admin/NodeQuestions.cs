@@ -70,20 +70,23 @@ internal sealed class NodeQuestions(ActorSystem system)
     public async Task<string?> WhyUnreadyAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
     {
         var directory = await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
-        if (Completeness.MayLackBucketOptions(directory.State)) return "has not met a majority of the founders, and refuses requests";
         return (await SiteAsync(node, directory, timeout, cancellation).ConfigureAwait(false)).WhyUnready;
     }
 
-    /// <summary>The directory, once the node has a ring. A node that has just started empty knows only itself.</summary>
-    public Task<ClusterDirectory> RingDirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
-        AwaitDirectoryAsync(node, state => !state.Ring.To.IsNone, timeout, cancellation);
-
-    /// <summary>The directory, once the node knows the cluster's buckets and grants.</summary>
-    public Task<ClusterDirectory> FormedDirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
-        AwaitDirectoryAsync(node, Completeness.IsFormed, timeout, cancellation);
+    /// <summary>The directory, once the node has a cluster. A node that has just started empty knows only itself.</summary>
+    public async Task<ClusterDirectory> FormedDirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
+    {
+        for (var (left, pause) = (timeout, TimeSpan.FromMilliseconds(100)); ; left -= pause)
+        {
+            var directory = await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
+            if (Completeness.IsFormed(directory.State)) return directory;
+            if (left <= TimeSpan.Zero) throw NotFormed(directory);
+            await Pause(pause, cancellation).ConfigureAwait(false);
+        }
+    }
 
     public static DynamoUnavailableException NotFormed(ClusterDirectory directory) =>
-        new($"node {directory.Node} {(directory.State.Ring.To.IsNone ? "has no ring yet" : Completeness.Uninformed)}");
+        new($"node {directory.Node} has no ring yet: see 'dynamo admin status', and for a new cluster 'dynamo admin init'");
 
     public Task<Wire.NodeStatus> StatusAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
         AskRootAsync<Wire.NodeStatus>(node, StatusRequest.Instance, timeout, cancellation);
@@ -158,18 +161,6 @@ internal sealed class NodeQuestions(ActorSystem system)
         catch (DynamoUnavailableException)
         {
             return null;
-        }
-    }
-
-    private async Task<ClusterDirectory> AwaitDirectoryAsync(
-        NodeAddress node, Func<ClusterState, bool> isReady, TimeSpan timeout, CancellationToken cancellation)
-    {
-        for (var (left, pause) = (timeout, TimeSpan.FromMilliseconds(100)); ; left -= pause)
-        {
-            var directory = await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
-            if (isReady(directory.State)) return directory;
-            if (left <= TimeSpan.Zero) throw NotFormed(directory);
-            await Pause(pause, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -71,6 +71,7 @@ public sealed class PlanReport
         // Leaving nodes may keep partitions until a follow-up plan.
         var remaining = plan.NeedsFollowUp ? plan.Claimants.Length : Shares.Count(share => share.After > 0);
         Shortfall = QuorumShortfall.Describe(available, remaining);
+        KeepsOneCopy = directory.Defaults.Quorum.N == 1 && remaining > now.Nodes.Count();
         MayLoseWrites = [.. PossibleLoss.BucketsAtRisk(directory.State, directory.Defaults, plan.Removed)];
 
         long BytesOf(int partition) => now.Owners[partition].Where(held.ContainsKey).Select(o => held[o]).DefaultIfEmpty(average).Max();
@@ -135,6 +136,9 @@ public sealed class PlanReport
 
     /// <summary>Describes the quorums that can be met now, but not after the plan; null: there are none.</summary>
     public string? Shortfall { get; }
+
+    /// <summary>The ring grows, but buckets without options of their own still have one copy of each key.</summary>
+    internal bool KeepsOneCopy { get; }
 
     internal RingPlan Plan { get; }
 

@@ -1,5 +1,6 @@
 using Dynamo.Core.Disasters;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Identity;
 
 namespace Dynamo.Client.Admin;
 
@@ -10,12 +11,13 @@ internal static class Readiness
     {
         { RingEpoch: 0 } when status.Warnings.Any(w => w.StartsWith(Mismatches.Warning, StringComparison.Ordinal)) =>
             $"is {Mismatches.Warning}: its log names the setting that differs",
-        _ when IsOutvoted(status) => "has a disk from the other side of a recovery: its log says what to do",
+        { RingEpoch: 0 } when WhyWaiting(status) is { } waiting => waiting,
         { RingEpoch: 0 } => "has no ring yet, or is confirming its membership",
         { IsDraining: true } => "is drained",
         _ => null,
     };
 
-    public static bool IsOutvoted(NodeStatus status) =>
-        status.RingEpoch == 0 && status.Warnings.Any(w => w.Contains(HistoryWarnings.OutOfService, StringComparison.Ordinal));
+    /// <returns>Null: the node has a cluster.</returns>
+    public static string? WhyWaiting(NodeStatus status) =>
+        status.Warnings.FirstOrDefault(warning => warning.StartsWith(Joining.Warning, StringComparison.Ordinal));
 }

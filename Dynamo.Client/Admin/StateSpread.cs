@@ -39,10 +39,7 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
 
         async Task<NodeAddress[]> DifferingAsync()
         {
-            var asking = IsOfRing
-                ? nodes.RingDirectoryAsync(contact, timeout, cancellation)
-                : nodes.FormedDirectoryAsync(contact, timeout, cancellation);
-            here = await asking.ConfigureAwait(false);
+            here = await nodes.FormedDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
             if (ReadsLinks)
             {
                 var links = await nodes.LinksAsync(here, timeout, cancellation).ConfigureAwait(false);

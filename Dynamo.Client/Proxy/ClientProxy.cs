@@ -28,6 +28,9 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     // A starting node ignores requests for the directory. Its own client, such as HTTP's, repeats them this often.
     private static readonly TimeSpan OwnNodeInterval = TimeSpan.FromMilliseconds(100);
 
+    // While the choice of a cluster waits for silent contacts, all are asked again this often.
+    private static readonly TimeSpan ChoiceInterval = TimeSpan.FromMilliseconds(250);
+
     private static readonly TimeSpan HedgeInterval = TimeSpan.FromMilliseconds(10);
     private readonly DynamoClientOptions _options;
     private readonly CompletionQueue _completions;
@@ -114,6 +117,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             case Due.Sweep: OnSweep(); break;
             case Due.Hedge: OnHedge(); break;
             case Due.Contacts: LookForContacts(); break;
+            case Due.Choice: _cluster.AskEachContact(); break;
             case Due.Refresh: _cluster.AskDirectory(Now); break;
             case ClusterDirectory directory: OnDirectory(directory); break;
             case DirectoryUnchanged unchanged: OnUnchanged(unchanged, _cluster.AddressOf(Sender.Path.Address)); break;
@@ -349,6 +353,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private void End(Call call, Exception reason)
     {
+        if (_cluster.Conflict is { } conflict && reason is DynamoException) reason = new DynamoUnavailableException(conflict);
         call.EndWith(_starvation.Explain(CertificateExpiry.Explain(Context.System, reason), call));
         End(call);
     }
@@ -372,6 +377,8 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         var isFirst = _cluster.Directory is null;
         var isUsed = _cluster.TryUse(directory, Now);
         if (directory.State.Members.TryGetValue(directory.Node, out var source)) ReleaseFor(source.Address);
+        if (_cluster.IsUndecided && !Timers.IsTimerActive("choice")) Timers.StartSingleTimer("choice", Due.Choice, ChoiceInterval);
+        if (_cluster.Conflict is { } conflict) _completions.Refused(conflict);
         if (!isUsed) return;
         _completions.Directory = directory;
         RefreshEvery(DirectoryQuestions.IntervalFor(directory.State, _options.RefreshInterval));
@@ -398,6 +405,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         Sweep,
         Refresh,
         Contacts,
+        Choice,
         Hedge,
     }
 }

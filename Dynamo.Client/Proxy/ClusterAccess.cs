@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
@@ -6,6 +7,7 @@ using Akka.Remote;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Errors;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
@@ -27,15 +29,21 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     // The addresses that have responded as nodes of the home cluster on their current connections.
     private readonly HashSet<NodeAddress> _checked = [];
     private readonly AdmittedPeers _admitted = AdmittedPeers.Of(system);
-    private IActorRef _entrance = ActorRefs.Nobody;
+    // The addresses that contacts advertise, where those differ from the given ones. Any thread may add one.
+    private readonly ConcurrentDictionary<NodeAddress, NodeAddress> _advertised = [];
 
-    // The last state from a node that knows the buckets' options. A founder that has lost its disk and is alone does not.
-    private ClusterState _informed = ClusterState.Empty;
+    private IActorRef _entrance = ActorRefs.Nobody;
 
     public Router Router { get; } = new(options.AttemptTimeout, backOff: options.AttemptTimeout * 2);
 
     /// <summary>Null: no node has described the cluster yet.</summary>
     public ClusterDirectory? Directory { get; private set; }
+
+    /// <inheritdoc cref="HomeCluster.Conflict"/>
+    public string? Conflict => _home.Conflict;
+
+    /// <summary>A contact has responded, and the choice of a cluster waits for the others.</summary>
+    public bool IsUndecided { get; private set; }
 
     /// <summary>Whether <see cref="LookForContacts"/>, which opens sockets of its own, can work.</summary>
     public bool UsesTcp => system.Provider.DefaultAddress.Protocol.EndsWith(".tcp", StringComparison.Ordinal);
@@ -43,6 +51,8 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     /// <summary>The only contact is the node in whose actor system the client runs.</summary>
     public bool IsInsideContact { get; } = options.Contacts is [var contact]
         && contact.Host == system.Provider.DefaultAddress.Host && contact.Port == system.Provider.DefaultAddress.Port;
+
+    private NodeAddress[] Contacts => [.. options.Contacts.Select(given => _advertised.GetValueOrDefault(given, given)).Distinct()];
 
     /// <summary>Opens the way to the contacts, and asks each, which shows if they mix clusters.</summary>
     /// <param name="context">The proxy's. The entrance is its child.</param>
@@ -52,7 +62,12 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         _entrance = context.ActorOf(ClusterClient.Props(ClusterClientSettings.Create(system).WithInitialContacts(contacts)), "entrance");
         if (IsInsideContact) return;
         system.EventStream.Subscribe(proxy, typeof(DisassociatedEvent));
-        foreach (var contact in options.Contacts) Ask(contact);
+        AskEachContact();
+    }
+
+    public void AskEachContact()
+    {
+        foreach (var contact in Contacts) Ask(contact);
     }
 
     /// <summary>
@@ -95,8 +110,11 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     /// <returns>False when the client knows better, or the directory is another cluster's.</returns>
     public bool TryUse(ClusterDirectory directory, TimeSpan now)
     {
-        var seen = ClusterSighting.Of(directory.ClusterName, directory.Node, directory.State);
-        var verdict = _home.Judge(seen, now);
+        var (seen, conflict) = (new ClusterSighting(directory.ClusterName, directory.Node, directory.State), Conflict);
+        // A node's own client is in that node's cluster.
+        var verdict = _home.Judge(seen, IsInsideContact ? [seen.Source] : Contacts, now);
+        IsUndecided = verdict == SightingVerdict.Undecided;
+        if (Conflict is not null && Conflict != conflict) _log.MixedContacts(Conflict);
         if (verdict == SightingVerdict.NewRival) AskAllMembers(now);
         var isUsed = verdict is SightingVerdict.Home or SightingVerdict.Successor
             && Router.TryUse(directory.Node, directory.State, directory.Unreachable);
@@ -105,12 +123,11 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
             Disconnected(seen.Source);
             return false;
         }
-        if (isUsed) _home.Use(seen, isSuccessor: verdict == SightingVerdict.Successor);
+        if (isUsed) _home.Use(seen);
         _questions.Answered();
         Heard(directory.Node, seen.Source);
         if (!isUsed) return false;
         Directory = directory;
-        if (!Completeness.MayLackBucketOptions(directory.State)) _informed = directory.State;
         _coordinators.Clear();
         return true;
     }
@@ -153,11 +170,8 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     public BucketOptions OptionsOf(StorageKey key) => Directory!.State.OptionsOf(key.Bucket, Directory.Defaults);
 
     /// <summary>A node that does not know a bucket as linearizable would serve a stale read of it.</summary>
-    public StaleReads StaleOf(ClientRequest request)
-    {
-        if (request.Stale != StaleReads.Allowed || _informed.BucketTable.Linearizable.Count == 0) return request.Stale;
-        return _informed.IsLinearizable(request.BucketName) ? StaleReads.Never : request.Stale;
-    }
+    public StaleReads StaleOf(ClientRequest request) =>
+        request.Stale == StaleReads.Allowed && IsLinearizable(request) ? StaleReads.Never : request.Stale;
 
     /// <summary>The refusal of a write that relies on siblings, in a bucket that would discard them.</summary>
     /// <returns>Null: the request may be sent.</returns>
@@ -172,12 +186,9 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
             "bucket", Code: FailureCodes.NoSiblings);
     }
 
-    /// <summary>
-    /// A node has denied that a bucket is linearizable, although others know it to be. It may have lost its disk.
-    /// </summary>
+    /// <summary>A node has denied that a bucket is linearizable, although others know it to be. Gossip may be late.</summary>
     public bool IsFromUninformedNode(ClientReply reply, ClientRequest request) =>
-        reply is RequestFailed { Violation.Code: FailureCodes.NotLinearizable }
-            && _informed.IsLinearizable(request.BucketName);
+        reply is RequestFailed { Violation.Code: FailureCodes.NotLinearizable } && IsLinearizable(request);
 
     /// <summary>Null: the node is no member any more.</summary>
     public IActorRef? CoordinatorOf(NodeId node)
@@ -186,6 +197,9 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         if (!Directory!.State.Members.TryGetValue(node, out var member) || member.IsGone) return null;
         return _coordinators[node] = NodePaths.Of(system, node, member.Address, NodePaths.Coordinator);
     }
+
+    private bool IsLinearizable(ClientRequest request) =>
+        Directory is { State: { BucketTable.Linearizable.Count: > 0 } state } && state.IsLinearizable(request.BucketName);
 
     private void Heard(NodeId node, NodeAddress address)
     {
@@ -196,6 +210,8 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
 
     private void AskAllMembers(TimeSpan now)
     {
+        // The contacts' names may lead to other nodes by now.
+        if (UsesTcp && !IsInsideContact) LookForContacts();
         foreach (var member in Directory!.State.Present)
         {
             Router.Reach.Asked(member.Id, now);
@@ -214,6 +230,7 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
             var found = await PortForwards.Of(system).DiscoverAsync(contact.Host, contact.Port, ssl, limit.Token);
             if (found is not { } own) return;
             var advertised = new NodeAddress(own.Host, own.Port);
+            _advertised[contact] = advertised;
             if (advertised != contact) NodePaths.GossiperAt(system, advertised).Tell(new DirectoryRequest(0), proxy);
         }
         catch (ConfigurationException)

@@ -30,6 +30,7 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
     private readonly ConcurrentQueue<Call> _submitted = new();
     private readonly ConcurrentQueue<Call> _ended = new();
     private readonly TaskCompletionSource _connected = new();
+    private readonly TaskCompletionSource<string> _refused = new();
 
     // Also the lock of _isWatched and _idleInspections.
     private readonly List<Worker> _running = [];
@@ -43,6 +44,9 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
 
     /// <summary>Completes when the proxy has its first cluster directory.</summary>
     public Task WhenConnected => _connected.Task;
+
+    /// <summary>Completes with the reason if the contacts belong to different clusters.</summary>
+    public Task<string> WhenRefused => _refused.Task;
 
     /// <summary>The proxy's latest cluster directory. Any thread may read it.</summary>
     public ClusterDirectory? Directory { get; set; }
@@ -75,6 +79,8 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
     public void Close() => _isOpen = false;
 
     public void Connected() => outside.Schedule(() => _connected.TrySetResult());
+
+    public void Refused(string conflict) => outside.Schedule(() => _refused.TrySetResult(conflict));
 
     /// <summary>Queues a call from any thread. The call fails at once if the proxy has stopped.</summary>
     public void Submit(Call call)

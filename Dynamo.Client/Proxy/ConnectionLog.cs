@@ -1,4 +1,5 @@
 using Dynamo.Core.Calls;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Ring;
 using Microsoft.Extensions.Logging;
 
@@ -31,6 +32,9 @@ internal sealed partial class ConnectionLog(ILogger logger)
     [LoggerMessage(5, LogLevel.Error,
         "Nodes of two clusters respond: this client stays with {Used}, and ignores {Ignored}. Check its contacts")]
     public partial void TwoClusters(ClusterSighting used, ClusterSighting ignored);
+
+    [LoggerMessage(6, LogLevel.Error, "This client uses no cluster, because {Conflict}")]
+    public partial void MixedContacts(string conflict);
 
     [LoggerMessage(1, LogLevel.Information, "Connected to a cluster of {Members} members, ring epoch {Epoch}")]
     private partial void Found(int members, long epoch);

@@ -52,9 +52,9 @@ internal sealed class SchemaSetUp(DynamoClient client, ILogger log, Cancellation
         var known = await client.FirstSiteAsync(cancellation).ConfigureAwait(false);
         foreach (var member in known.State.Present.OrderBy(member => known.Unreachable.Contains(member.Id)))
         {
-            var asking = _admin.Nodes.RingDirectoryAsync(member.Address, client.Timeout, cancellation);
+            var asking = _admin.Nodes.FormedDirectoryAsync(member.Address, client.Timeout, cancellation);
             var its = (await DynamoResult.OfAsync(asking).ConfigureAwait(false)).Value;
-            if (its is not null && !Completeness.MayLackBucketOptions(its.State)) return member.Address;
+            if (its is not null) return member.Address;
         }
         throw new DynamoUnavailableException("no bucket was set up, because no node responds that has met its cluster");
     }

@@ -1,104 +1,97 @@
-using System.Collections.Immutable;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Replicas;
-using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Calls;
-
-/// <summary>A cluster as one of its nodes has described it.</summary>
-/// <param name="Source">That node's address.</param>
-/// <param name="IsFormed">False for a node without a ring, or one that knows too few of its owners.</param>
-internal sealed record ClusterSighting(
-    string Name, long FoundingId, NodeAddress Source, ImmutableHashSet<NodeAddress> Members, bool IsFormed)
-{
-    private const int MaxAddressesShown = 3;
-
-    public static ClusterSighting Of(string name, NodeId source, ClusterState state) => new(
-        name, state.Header.FoundingId, state.Members.GetValueOrDefault(source)?.Address ?? default,
-        [.. state.Present.Select(member => member.Address)], Completeness.KnowsMajority(state));
-
-    public override string ToString()
-    {
-        var shown = Members.Select(address => address.ToString()).Order(StringComparer.Ordinal).Take(MaxAddressesShown);
-        return $"'{Name}' at {string.Join(", ", shown)}{(Members.Count > MaxAddressesShown ? " and others" : "")}";
-    }
-}
 
 internal enum SightingVerdict
 {
     Home,
+
+    /// <summary>The client has no cluster yet, and must hear from its other contacts.</summary>
+    Undecided,
 
     /// <summary>Another cluster that has just appeared. All members of the home cluster must be asked whether they run.</summary>
     NewRival,
 
     Other,
 
-    /// <summary>The home cluster is silent, and this one may be it after a rebuild or a rename.</summary>
+    /// <summary>The home cluster is silent, and this one has its place after a rebuild or a rename.</summary>
     Successor,
 }
 
-/// <summary>Keeps a client with the cluster that responded first (docs/decisions/requests.md).</summary>
-/// <param name="timeout">How long the home cluster's members have to respond once a rival has.</param>
+/// <summary>Chooses a client's cluster by its contacts, and keeps the client with it (docs/decisions/identity.md).</summary>
+/// <param name="timeout">How long the other contacts, or the home cluster's members, have to respond once a node has.</param>
 internal sealed class HomeCluster(TimeSpan timeout)
 {
     private readonly HashSet<NodeAddress> _responded = [];
+    private readonly HashSet<ClusterIdentity> _reported = [];
 
-    // The members of the clusters that have responded beside the home cluster.
-    private readonly HashSet<NodeAddress> _foreign = [];
-
-    // The clusters that have responded since the home cluster last did, by the node that responded.
+    // The nodes of other clusters that have responded since the home cluster last did. Without a home, all nodes.
     private readonly Dictionary<NodeAddress, (ClusterSighting Seen, TimeSpan Since)> _rivals = [];
 
+    /// <summary>Null: the client has used no node, or only one that waits for a cluster.</summary>
     public ClusterSighting? Home { get; private set; }
+
+    /// <summary>Why the client has no cluster although its contacts respond, or null.</summary>
+    public string? Conflict { get; private set; }
 
     /// <summary>Whether a node at the address has ever responded as one of the home cluster.</summary>
     public bool HasResponded(NodeAddress address) => _responded.Contains(address);
 
-    public SightingVerdict Judge(ClusterSighting seen, TimeSpan now)
+    /// <param name="contacts">By the addresses that they advertise, where those are known.</param>
+    public SightingVerdict Judge(ClusterSighting seen, IReadOnlyCollection<NodeAddress> contacts, TimeSpan now)
     {
-        if (Home is not { } home) return SightingVerdict.Home;
-        var hasSameName = seen.Name == home.Name;
-        var sharesAddress = seen.Members.Overlaps(home.Members);
-        // Founders that have not met describe one cluster by different addresses.
-        if (hasSameName && !home.IsFormed) return SightingVerdict.Home;
-        if (hasSameName && sharesAddress && !IsStranger(seen, home)) return SightingVerdict.Home;
+        if (Home is not { } home) return Choose(seen, contacts, now);
         if (!seen.IsFormed) return SightingVerdict.Other;
-
-        // A copy may list the addresses of its original, but the original has never responded as the copy.
-        var isInPlace = sharesAddress && (hasSameName || HasResponded(seen.Source));
-        if (!isInPlace && _foreign.Overlaps(seen.Members)) return SightingVerdict.Other;
-        if (_rivals.TryAdd(seen.Source, (seen, now))) return SightingVerdict.NewRival;
+        if (seen.Identity == home.Identity) return SightingVerdict.Home;
+        if (Note(seen, now)) return SightingVerdict.NewRival;
         var isHomeSilent = now - _rivals[seen.Source].Since >= timeout;
-        return isHomeSilent && (hasSameName || isInPlace) ? SightingVerdict.Successor : SightingVerdict.Other;
+        var isRelated = seen.Name == home.Name || seen.Identity.Founding == home.Identity.Founding;
+        return isHomeSilent && isRelated && seen.ListsMost(contacts) ? SightingVerdict.Successor : SightingVerdict.Other;
     }
 
     /// <summary>The client routes by this description from now on.</summary>
-    public void Use(ClusterSighting seen, bool isSuccessor)
+    public void Use(ClusterSighting seen)
     {
-        if (isSuccessor) _rivals.Clear();
-        // A founder that has lost its disk knows less of the cluster than the client does.
-        if (!seen.IsFormed && Home is { IsFormed: true }) return;
+        if (!seen.IsFormed) return;
+        if (Home is not null && Home.Identity != seen.Identity) _rivals.Clear();
         Home = seen;
-        _responded.IntersectWith(seen.Members);
+        _responded.RemoveWhere(address => !seen.Lists(address));
     }
 
     /// <summary>A node of the home cluster has responded, so its rivals run beside it.</summary>
     /// <returns>Those that were not known to.</returns>
     public IReadOnlyList<ClusterSighting> Responded(NodeAddress address)
     {
+        if (Home is not { } home) return [];
         _responded.Add(address);
         if (_rivals.Count == 0) return [];
-        List<ClusterSighting> found = [];
-        foreach (var (seen, _) in _rivals.Values)
-        {
-            if (!_foreign.Overlaps(seen.Members)) found.Add(seen);
-            _foreign.UnionWith(seen.Members);
-        }
+        var others = _rivals.Values.Select(rival => rival.Seen).Where(seen => seen.IsFormed && seen.Identity != home.Identity);
+        ClusterSighting[] found = [.. others.Where(seen => _reported.Add(seen.Identity))];
         _rivals.Clear();
         return found;
     }
 
-    // The id alone says nothing: it changes when a founder that has lost its disk rejoins.
-    private static bool IsStranger(ClusterSighting seen, ClusterSighting home) =>
-        seen.IsFormed && seen.FoundingId != home.FoundingId && !seen.Members.IsSupersetOf(home.Members);
+    private SightingVerdict Choose(ClusterSighting seen, IReadOnlyCollection<NodeAddress> contacts, TimeSpan now)
+    {
+        Note(seen, now);
+        ClusterSighting[] all = [.. _rivals.Values.Select(rival => rival.Seen)];
+        var clusters = ClusterChoice.Among(all);
+        var since = _rivals.Values.Where(rival => rival.Seen.IsFormed || clusters.Length == 0).Min(rival => rival.Since);
+        if (now - since < timeout && !ClusterChoice.IsDecided(contacts, all)) return SightingVerdict.Undecided;
+        Conflict = clusters.Length > 1 ? ClusterChoice.Conflict("contacts", clusters) : null;
+        if (clusters is [var chosen]) return seen.IsFormed && seen.Identity == chosen.Identity ? SightingVerdict.Home : SightingVerdict.Undecided;
+        if (Conflict is null) return SightingVerdict.Home;
+        // The operator may stop one of them.
+        _rivals.Clear();
+        return SightingVerdict.Other;
+    }
+
+    /// <returns>True: the node had not responded as that cluster.</returns>
+    private bool Note(ClusterSighting seen, TimeSpan now)
+    {
+        var isKnown = _rivals.TryGetValue(seen.Source, out var known) && known.Seen.Identity == seen.Identity;
+        _rivals[seen.Source] = (seen, isKnown ? known.Since : now);
+        return !isKnown;
+    }
 }

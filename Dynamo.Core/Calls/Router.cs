@@ -36,7 +36,7 @@ internal sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     /// <summary>The cluster as the client knows it; null: not known yet.</summary>
     public ClusterState? State { get; private set; }
 
-    /// <summary>The cluster is known, and new: its founders have not met yet.</summary>
+    /// <summary>The nodes that respond wait for a cluster.</summary>
     public bool HasNoRing => State is { Ring.Serving.IsNone: true };
 
     /// <summary>Which nodes answer this client.</summary>
@@ -65,9 +65,11 @@ internal sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
         var isHeeded = IsHeeded(opinion);
         if (State is { } known)
         {
-            if (state.Ring.Epoch == known.Ring.Epoch && !isHeeded) return false;
-            if (state.Ring.Epoch < known.Ring.Epoch && !IsRebuilt(known, state) && !IsRingLost(known, state, opinion))
-                return false;
+            if (state.Ring.To.IsNone && !known.Ring.To.IsNone) return false;
+            // The epochs and opinions of different clusters do not compare.
+            if (state.Header.FoundingId != known.Header.FoundingId) isHeeded = true;
+            else if (state.Ring.Epoch == known.Ring.Epoch && !isHeeded) return false;
+            else if (state.Ring.Epoch < known.Ring.Epoch && !IsRingLost(opinion)) return false;
             foreach (var (node, member) in known.Members)
                 if (!state.Members.TryGetValue(node, out var now) || now.Address != member.Address) Reach.Forget(node);
         }
@@ -99,23 +101,14 @@ internal sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
         else _stopping.Remove(opinion.Source);
     }
 
-    // Epochs of different foundings do not compare. A founder that lost its disk also founds anew, but then members
-    // that it does not know still respond.
-    private bool IsRebuilt(ClusterState known, ClusterState state) =>
-        state.Header.FoundingId != known.Header.FoundingId && !state.Ring.To.IsNone
-        && known.Present.All(member => state.Members.ContainsKey(member.Id) || !Reach.Answers(member.Id));
-
     // A ring can be lost with the only node that had it, so the client keeps it only while its source does.
-    private bool IsRingLost(ClusterState known, ClusterState state, Opinion opinion)
-    {
-        if (state.Header.FoundingId != known.Header.FoundingId || state.Ring.To.IsNone) return false;
-        return opinion.SeesMost && (opinion.Source == _source || !Reach.Answers(_source) || IsGone(_source));
-    }
+    private bool IsRingLost(Opinion opinion) =>
+        opinion.SeesMost && (opinion.Source == _source || !Reach.Answers(_source) || IsGone(_source));
 
     private static Opinion OpinionOf(NodeId source, ClusterState state, IEnumerable<NodeId> unreachable)
     {
         ImmutableHashSet<NodeId> down = [.. unreachable];
-        // A founder that has lost its disk and reaches no peer is the only member that it knows.
+        // A founder that has never started counts as down.
         var (present, seen) = (state.UnmetOwners.Count(), 0);
         foreach (var member in state.Present)
         {

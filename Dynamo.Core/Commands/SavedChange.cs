@@ -76,14 +76,6 @@ internal sealed record SavedChange(Func<ClusterState, bool> IsIn, int Needed = 1
     public static SavedChange OfAcceptedLosses(ClusterState before, NodeId node) =>
         OfEntries(PossibleLoss.Accept(LostPartitions.Accept(before, node)), EntryTag.PossibleLoss, EntryTag.LostPartitions);
 
-    /// <inheritdoc cref="OfStaging" path="/param[@name='before']"/>
-    public static SavedChange OfRecovery(ClusterState before) => new(saved => saved.LacksMoves
-        || saved.Entries.All(EntryTag.Recovering).Any(flag => flag.Entry.Follows(before.Entries[EntryTag.Recovering, flag.Name]))
-        || before.RingMembers.All(node => RingRecovery.TakesPart(saved, node)));
-
-    public static SavedChange OfAdoption(IReadOnlyCollection<long> foundings) =>
-        new(saved => saved.LacksMoves || !foundings.Except(Lineage.Of("", saved).Foundings).Any());
-
     private static SavedChange OfEntries(ClusterState changed, params EntryTag[] tags) => new(saved =>
         tags.All(tag => !changed.Entries.All(tag).Any(own => own.Entry.Follows(saved.Entries[tag, own.Name]))));
 

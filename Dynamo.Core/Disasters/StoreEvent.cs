@@ -7,11 +7,8 @@ namespace Dynamo.Core.Disasters;
 
 /// <summary>What the storage engine says about its store at the time of an event.</summary>
 /// <param name="IsVolatile">The memory engine, whose stores never come back.</param>
-/// <param name="IsCopy">This process has found the operator's file is-a-copy.</param>
-internal readonly record struct StoreFacts(StoreId Id, StoreGaps Gaps, bool IsVolatile, bool IsCopy, bool HasSetAside)
-{
-    public bool HasRecords { get; init; }
-}
+/// <param name="IsCopy">The operator has marked the store with the file is-a-copy, and it had joined no cluster since.</param>
+internal readonly record struct StoreFacts(StoreId Id, StoreGaps Gaps, bool IsVolatile, bool IsCopy, bool HasSetAside);
 
 /// <summary>
 /// An input of <see cref="StoreLifecycle"/>. Each comes with a cluster state, by default the node's own.
@@ -24,12 +21,8 @@ internal abstract record StoreEvent
     /// <summary>A peer knows an earlier life of this node.</summary>
     public sealed record FormerLifeMet : StoreEvent;
 
-    /// <summary>The node has founded a ring, or has the same state as a peer that shows a history.</summary>
-    public sealed record HistoryTaken : StoreEvent;
-
     /// <summary>Comes with the merge of the node's own state and a peer's difference.</summary>
-    /// <param name="PeerHeader">Blank if the difference has none.</param>
-    public sealed record Merged(ClusterState Own, ClusterHeader PeerHeader) : StoreEvent;
+    public sealed record Merged(ClusterState Own) : StoreEvent;
 
     /// <summary>Comes with any state that is to replace the node's own, which an old store must not adopt.</summary>
     public sealed record Proposed(ClusterState Own) : StoreEvent;
@@ -42,9 +35,6 @@ internal abstract record StoreEvent
 
     /// <summary>The store has synced an answer to a roll call.</summary>
     public sealed record Answered(AnswerLog Answers) : StoreEvent;
-
-    /// <summary>A gossip round has begun while the node serves.</summary>
-    public sealed record RoundBegan : StoreEvent;
 
     /// <summary>The write of <see cref="StoreEffect.MarkRolledBack"/> has ended.</summary>
     public sealed record RollbackWriteEnded(bool HasSucceeded) : StoreEvent;

@@ -56,8 +56,8 @@ internal static class FeedRules
         var (feed, since) = (state.FeedOf(bucket), new FeedSetting(cursorId, 0).Generation);
         if (Follows(EntryTag.FeedTurnedOn)) return "the feed was turned on again";
         if (Follows(EntryTag.FeedShortened)) return RetentionShortened;
-        if (feed.IsOn && feed.Generation > since && feed.Generation == RingRecovery.Of(state).Epoch)
-            return "the cluster was recovered from copies";
+        if (feed.IsOn && feed.Generation > since && feed.Generation == BootstrapOf(state))
+            return "the cluster was rebuilt, or recovered from copies";
         return WhyEnded(feed, cursorId);
 
         bool Follows(EntryTag change) => feed.IsOn && state.Entries[change, bucket].Version > since;
@@ -119,16 +119,11 @@ internal static class FeedRules
     }
 
     /// <summary>Raises each feed's id above those of the history that a recovery has discarded.</summary>
-    public static ClusterState RenewAfterRecovery(ClusterState state)
-    {
-        var epoch = RingRecovery.Of(state).Epoch;
-        if (epoch == 0) return state;
-        // A recovery bootstraps the roll calls again, and ids from then on are new already. So are those of a restore.
-        var start = Math.Min(epoch, BootstrapOf(state));
-        return state.Feeds().Where(entry => entry.Feed.Generation < start).Aggregate(state, (all, entry) => Note(
-            all.With(entry.Bucket, FeedSetting.Of(epoch, entry.Feed.RetentionMs)),
-            EntryTag.FeedAdopted, entry.Bucket, SharedOf(state, entry.Bucket)));
-    }
+    /// <param name="copies">The state from which the recovered one was made.</param>
+    public static ClusterState RenewAfterRecovery(ClusterState copies, ClusterState recovered) =>
+        copies.Feeds().Aggregate(recovered, (state, entry) => Note(
+            state.With(entry.Bucket, FeedSetting.Of(BootstrapOf(recovered), entry.Feed.RetentionMs)),
+            EntryTag.FeedAdopted, entry.Bucket, SharedOf(copies, entry.Bucket)));
 
     private static bool KeepsCursors(FeedSetting feed, long retentionMs) => feed.IsOn && retentionMs >= feed.RetentionMs;
 
@@ -137,7 +132,8 @@ internal static class FeedRules
     {
         var own = state.FeedOf(bucket);
         var noted = state.Entries[EntryTag.FeedAdopted, bucket].Version;
-        var isLocal = noted > 0 && (own.Generation == BootstrapOf(state) || own.Generation == RingRecovery.Of(state).Epoch);
+        var storedRecovery = state.Entries[EntryTag.RingRecovery, ""].Version;
+        var isLocal = noted > 0 && (own.Generation == BootstrapOf(state) || own.Generation == storedRecovery);
         return FeedSetting.Of(isLocal ? noted : Math.Max(noted, own.Generation), own.RetentionMs);
     }
 

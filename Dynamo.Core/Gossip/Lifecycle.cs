@@ -26,7 +26,7 @@ internal enum Phase
     /// <summary>A peer says that this node is gone, perhaps by a plan that will lose to another.</summary>
     Refused,
 
-    /// <summary>Most of the ring rejects this node's configuration or history.</summary>
+    /// <summary>Most of the ring rejects this node's configuration.</summary>
     Rejected,
 
     Ended,

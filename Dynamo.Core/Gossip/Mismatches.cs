@@ -40,10 +40,10 @@ internal sealed class Mismatches
         return known?.IsRejecter != peer.IsRejecter;
     }
 
-    /// <param name="comparedSettings">The message is part of a round. A heartbeat says nothing about settings.</param>
+    /// <param name="comparedSettings">The message is part of a round. A heartbeat says nothing about settings or ids.</param>
     /// <returns>True: a mismatch has ended.</returns>
     public bool Admit(NodeAddress address, bool comparedSettings) =>
-        _peers.TryGetValue(address, out var peer) && (comparedSettings || peer.Kind != Refusal.OtherSettings)
+        _peers.TryGetValue(address, out var peer) && (comparedSettings || peer.Kind is not (Refusal.OtherSettings or Refusal.OtherCluster))
         && _peers.Remove(address);
 
     /// <summary>

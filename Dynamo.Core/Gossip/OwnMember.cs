@@ -7,7 +7,7 @@ internal static class OwnMember
 {
     /// <summary>The state as this node adopts it, and the node's own entry from then on.</summary>
     /// <param name="state">Merged from this node's state and one that it received.</param>
-    public static (Member Self, ClusterState State) Adopt(Member self, ClusterState state, Founding founding)
+    public static (Member Self, ClusterState State) Adopt(Member self, ClusterState state)
     {
         // A higher incarnation refutes what others know of this node's past; an operator's decision stands.
         var said = state.Members.GetValueOrDefault(self.Id, self);
@@ -20,7 +20,6 @@ internal static class OwnMember
             self = self.After(said);
             state = state.With(self);
         }
-        state = founding.Found(state, self.Id);
         self = state.Members.GetValueOrDefault(self.Id, self);
         // A node reports that it knows of a plan: nothing moves before all do.
         if (!state.Ring.From.IsNone && !self.IsGone) state = state.With(state.Ring.KnownBy(self.Id));

@@ -6,8 +6,8 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Gossip;
 
 /// <summary>
-/// The stores of a renamed cluster may be copies, whose saved addresses lead to the original's nodes. So a node hides a member
-/// from its clients and its own actors while the member's address is in doubt (docs/decisions/admission.md).
+/// A member's saved address may lead to another cluster: to the original of a copy, or to a stranger that has taken it over. So a
+/// node hides a member from its clients and its own actors while its address is in doubt (docs/decisions/admission.md).
 /// </summary>
 /// <param name="isAdmitted">Whether the node has admitted the gossip from an address.</param>
 /// <param name="isOfOtherCluster">Whether a node of another cluster responds at an address.</param>
@@ -45,10 +45,8 @@ internal sealed class SavedAddresses(Func<NodeAddress, bool> isAdmitted, Func<No
         return (view with { State = state, Unreachable = view.Unreachable.Except(hidden) }, hash + (ulong)hidden.Length);
     }
 
-    // A node that has joined a renamed cluster has got the saved addresses by gossip.
     private ImmutableArray<NodeId> Hidden(ClusterView view)
     {
-        if (!HasFormerName && !view.State.Entries.All(EntryTag.FormerName).Any()) return [];
         var mayBeNewCopy = HasFormerName && HasMoved;
         return [.. Unanswered(view).Where(member => mayBeNewCopy || isOfOtherCluster(member.Address)).Select(member => member.Id)];
     }

@@ -43,7 +43,7 @@ internal enum EntryTag
     /// <summary>By bucket: see <see cref="BucketMove.FormerW"/>.</summary>
     FormerW = 16,
 
-    /// <summary>By founding id: see <see cref="Backup.Lineage"/>.</summary>
+    /// <summary>Has no effect. Stored states hold such entries, and nodes relay them.</summary>
     FormerFounding = 18,
 
     /// <summary>By cause, a flag that stays off once accepted: see <see cref="Replicas.PossibleLoss"/>.</summary>
@@ -61,13 +61,13 @@ internal enum EntryTag
     /// <summary>By node, a flag: see <see cref="Losses.OnlyCopies"/>.</summary>
     OnlyCopies = 23,
 
-    /// <summary>By node and store id: see <see cref="Disasters.UndecidedStores"/>.</summary>
+    /// <summary>By node and store id: see <see cref="Identity.UndecidedStores"/>.</summary>
     UndecidedStore = 24,
 
-    /// <summary>Without a name: the latest <see cref="Planning.RingRecovery"/>.</summary>
+    /// <summary>Without a name: the epoch of an earlier release's recovery, which is also the id of its feeds.</summary>
     RingRecovery = 25,
 
-    /// <summary>By node, a flag: the node takes part in a <see cref="Planning.RingRecovery"/> that has not ended yet.</summary>
+    /// <summary>As <see cref="FormerFounding"/>.</summary>
     Recovering = 26,
 
     /// <summary>Without a name, a flag: see <see cref="Planning.Overtaking.NeedsFollowUp"/>.</summary>

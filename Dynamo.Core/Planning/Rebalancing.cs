@@ -32,7 +32,7 @@ internal static class Rebalancing
         if (!ring.IsSettled || ring.To.Nodes.Min() != view.Self || !state.RingMembers.All(view.IsHealthy)) return state;
         if (followsUp) return FollowUp(view, defaults);
         if (state.Staged.Any() || Splitting.IsStaged(state)) return state;
-        if (ring.IsProvisional && Founding.AreAlike(Owners(state))) return state.With(RingVersion.Founding(ring.To));
+        if (ring.IsProvisional && FirstRing.AreAlike(Owners(state))) return state.With(RingVersion.Founding(ring.To));
         try
         {
             return RingPlan.Of(state, defaults, view.IsHealthy).Commit(state, view.Self, view.IsHealthy);

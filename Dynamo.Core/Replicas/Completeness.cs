@@ -35,17 +35,12 @@ internal sealed class Completeness(ClusterView view, BucketOptions defaults, Sto
     /// <inheritdoc cref="Counts(StoreGaps, Token, Token)"/>
     public static bool Counts(StoreGaps gaps, Token token) => Counts(gaps, token, token);
 
-    /// <summary>False for a founder that has made a ring on its own, perhaps unaware of the cluster that it was in.</summary>
+    /// <summary>Whether the state has the entries of most of its ring's owners.</summary>
     public static bool KnowsMajority(ClusterState state) => 2 * state.UnmetOwners.Count() < state.Ring.To.Nodes.Count();
 
-    /// <summary>Such a founder may have lost its disk, and with it the conflict modes, TTLs and N of its cluster's buckets.</summary>
-    public static bool MayLackBucketOptions(ClusterState state) => state.Ring.IsProvisional && !KnowsMajority(state);
-
-    /// <summary>The state has a ring, and its node knows the cluster's buckets and grants.</summary>
-    internal static bool IsFormed(ClusterState state) => !state.Ring.To.IsNone && !MayLackBucketOptions(state);
-
-    /// <summary>Completes "node n1 …" for such a founder, which serves no request and takes no change but that of the ring.</summary>
-    internal const string Uninformed = "has not met a majority of the founders, and may not know the cluster's options";
+    /// <summary>The state is that of a cluster. An earlier release's founder may have made a ring without meeting most others.</summary>
+    public static bool IsFormed(ClusterState state) =>
+        !state.Ring.To.IsNone && (!state.Ring.IsProvisional || KnowsMajority(state));
 
     /// <summary>A lost write may have only one other copy, so a refill needs every source.</summary>
     /// <returns>The sources; null: the partition has no gap, or its refill must wait.</returns>

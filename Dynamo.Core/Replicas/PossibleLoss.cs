@@ -18,11 +18,24 @@ internal static class PossibleLoss
     /// <summary>Stands for the buckets that have no options of their own.</summary>
     public const string OtherBuckets = "*";
 
+    /// <summary>The cause for a store that was away when a loss was accepted.</summary>
+    public const string Returned = "returned";
+
+    /// <summary>The cause for set-aside records that are older than this record.</summary>
+    public const string Upgraded = "upgraded";
+
     public static bool Stands(ClusterState state) => state.Entries.All(EntryTag.PossibleLoss).Any(cause => cause.Entry.IsOn);
 
     /// <summary>Also true between the replacement of the stores and the first refill, which records the loss.</summary>
-    public static bool IsSuspected(ClusterState state, BucketOptions defaults) =>
-        Stands(state) || AreTooMany(state, defaults, node => IsReplaced(state, node) || IsRemoved(state, node));
+    public static bool IsSuspected(ClusterState state, BucketOptions defaults) => Stands(state) || AreTooManyLost(state, defaults);
+
+    /// <summary>Whether a majority of some key's primaries may have forgotten a decision, so that no round is safe.</summary>
+    public static bool StopsRounds(ClusterState state, BucketOptions defaults)
+    {
+        // These causes only keep a returned or an old store's records from being given up unasked.
+        var standing = state.Entries.All(EntryTag.PossibleLoss).Where(cause => cause.Entry.IsOn);
+        return standing.Any(cause => cause.Name.Split(' ')[0] is not (Returned or Upgraded)) || AreTooManyLost(state, defaults);
+    }
 
     /// <summary>Records the possible loss of a new plan that removes too many of a partition's primaries.</summary>
     /// <remarks>A fill finds out whether a removal and the gaps of another primary add up to one.</remarks>
@@ -79,6 +92,9 @@ internal static class PossibleLoss
     public static bool WasAcceptedWithout(ClusterState own, ClusterState merged) => !own.Ring.To.IsNone
         && merged.Entries.All(EntryTag.PossibleLoss)
             .Any(cause => !cause.Entry.IsOn && cause.Entry.Follows(own.Entries[EntryTag.PossibleLoss, cause.Name]));
+
+    private static bool AreTooManyLost(ClusterState state, BucketOptions defaults) =>
+        AreTooMany(state, defaults, node => IsReplaced(state, node) || IsRemoved(state, node));
 
     private static int TooMany(QuorumRules quorum, int primaries) =>
         Math.Max(2, Math.Min(quorum.W, QuorumRules.Majority(primaries)));

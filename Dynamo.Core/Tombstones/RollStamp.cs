@@ -10,7 +10,6 @@ internal readonly record struct RollStamp(long Founding, long Call)
     /// </summary>
     public const int MaxLag = 2;
 
-    /// <summary>Whether two stores may exchange records. Otherwise one is old, or gossip has yet to judge it.</summary>
-    public bool Matches(RollStamp other) =>
-        (Founding == other.Founding ? Math.Abs(Call - other.Call) : Math.Max(Call, other.Call)) <= MaxLag;
+    /// <summary>Whether two stores may exchange records. Otherwise one is old, or of another cluster.</summary>
+    public bool Matches(RollStamp other) => Founding == other.Founding && Math.Abs(Call - other.Call) <= MaxLag;
 }

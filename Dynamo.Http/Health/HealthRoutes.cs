@@ -12,7 +12,7 @@ using Microsoft.AspNetCore.Http;
 namespace Dynamo.Http.Health;
 
 /// <summary>For a supervisor (live), a load balancer (ready) and a rolling restart (can-stop).</summary>
-internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPeers)
+internal sealed class HealthRoutes(NodeAccess node, string name)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(1);
 
@@ -48,7 +48,6 @@ internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPee
     {
         null => $"node {node} did not answer within {Limit.TotalSeconds:0}s",
         _ when Readiness.WhyNot(status) is { } why => $"node {node} {why}",
-        { Members: <= 1 } when expectsPeers => $"node {node} has met no other node yet",
         _ => null,
     };
 

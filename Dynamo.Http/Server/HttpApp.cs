@@ -127,7 +127,7 @@ internal static class HttpApp
             .. new FeedRoutes(node, new FeedShare(budget, connectionStreams), stopping).All,
             .. new LiveRoutes(new ClusterWatch(readings), stopping).All,
             .. new GrantRoutes(node).All,
-            .. new HealthRoutes(node, settings.Node.Id.Name, expectsPeers: settings.Cluster.Founders.Length > 1).All,
+            .. new HealthRoutes(node, settings.Node.Id.Name).All,
             .. new BrowseRoutes(node).All,
         ];
     }

@@ -56,19 +56,3 @@ internal sealed record DropSnapshot(ulong Id) : IWireMessage;
 /// </summary>
 /// <param name="AgeMs">Null: the request only asks, or the node knows of no backup.</param>
 internal sealed record LastBackup(long? AgeMs) : IWireMessage;
-
-/// <summary>
-/// To a gossiper: a whole restore adds the backup's foundings to the cluster's
-/// <see cref="Lineage"/>. The response is the same message, with the ids that the node has accepted.
-/// </summary>
-internal sealed record AdoptFoundings(ImmutableArray<long> Ids) : IWireMessage
-{
-    public const int MaxIds = 256;
-}
-
-/// <summary>
-/// To the gossiper: a whole backup was restored, so no disk of the lost cluster may change
-/// the ring or revive deleted keys. The response is <see cref="Acknowledged"/>.
-/// </summary>
-/// <param name="MinEpoch">Above the foundings and the epoch of the last recovery that the backup knows.</param>
-internal sealed record RecoverRing(long MinEpoch) : IWireMessage;

@@ -161,13 +161,13 @@ internal static class GossipCodec
         return settings.MoveToImmutable();
     }
 
-    private static void Write(ByteWriter to, NodeAddress address)
+    public static void Write(ByteWriter to, NodeAddress address)
     {
         to.Text(address.Host);
         to.Count(address.Port);
     }
 
-    private static NodeAddress ReadAddress(ref ByteReader from) => new(from.Text(), from.Int());
+    public static NodeAddress ReadAddress(ref ByteReader from) => new(from.Text(), from.Int());
 
     private static void Write(ByteWriter to, ClockReading clock)
     {

@@ -47,6 +47,11 @@ internal static class CodecRegistry
         Form.Of<PingRequest>("G10.2", GossipCodec.Write, GossipCodec.ReadPingRequest),
         Form.Of<PingReport>("G11.2", GossipCodec.Write, GossipCodec.ReadPingReport),
         Form.Of<NameConflict>("G12.1", GossipCodec.Write, GossipCodec.ReadNameConflict),
+        Form.Empty("G13.1", new CandidateQuery()),
+        Form.Of<CandidateReport>("G14.1", InitCodec.Write, InitCodec.ReadReport),
+        Form.Of<InitRequest>("M40.1", InitCodec.Write, (ref from) => new(from.Bool(), from.Bool())),
+        Form.Of<InitDone>("M41.1", InitCodec.Write, (ref from) => new(from.Text(), from.Count(), from.Bool())),
+        Form.Of<InitRefused>("M42.1", InitCodec.Write, InitCodec.ReadRefused),
         Form.Of<TreeRoots>("T1.1", AntiEntropyCodec.Write, AntiEntropyCodec.ReadRoots),
         Form.Of<TreeDifferences>("T2.1", AntiEntropyCodec.Write, AntiEntropyCodec.ReadDifferences),
         Form.Of<TreeNodes>("T3.1", AntiEntropyCodec.Write, AntiEntropyCodec.ReadNodes),
@@ -128,9 +133,6 @@ internal static class CodecRegistry
         Form.Of<LastBackup>(
             "B10.1", (to, m) => to.Optional(m.AgeMs, static (age, ms) => age.Count(ms)),
             (ref from) => new(from.Optional(static (ref age) => age.Count()))),
-        Form.Of<AdoptFoundings>(
-            "B11.1", (to, m) => to.List(m.Ids, to.Count), (ref from) => new(from.List(static (ref id) => id.Count()))),
-        Form.Of<RecoverRing>("B12.1", (to, m) => to.Count(m.MinEpoch), (ref from) => new(from.Count())),
 
         Form.Of<LinkRequest>("L1.1", LinkCodec.Write, LinkCodec.ReadRequest),
         Form.Of<LinkResponse>("L2.1", (to, m) => to.Bytes(m.Body.Span), (ref from) => new(from.Bytes())),

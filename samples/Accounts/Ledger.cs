@@ -33,7 +33,7 @@ public sealed partial class Ledger(ActorSystem system, NodeAddress node, ILogger
         {
             try
             {
-                if (_offset is NoOffset) await TurnFeedOnAsync(stoppingToken);
+                if (_offset is NoOffset) await SetUpAsync(stoppingToken);
                 await FollowAsync(stoppingToken);
             }
             catch (DynamoException e) when (e is not DynamoCursorExpiredException)
@@ -47,10 +47,11 @@ public sealed partial class Ledger(ActorSystem system, NodeAddress node, ILogger
     [LoggerMessage(LogLevel.Warning, "the ledger will resume: {Reason}")]
     private static partial void Resuming(ILogger log, string reason);
 
-    // Elsewhere an operator does this once, with 'dynamo admin bucket persistence --feed 24h'.
-    private async Task TurnFeedOnAsync(CancellationToken stop)
+    // Elsewhere an operator does this once, with 'dynamo admin init' and 'dynamo admin bucket persistence --feed 24h'.
+    private async Task SetUpAsync(CancellationToken stop)
     {
         await using var admin = DynamoAdmin.Open();
+        await admin.InitAsync(node, TimeSpan.FromSeconds(10), stop);
         await admin.SetFeedAsync(node, "persistence", TimeSpan.FromHours(24), TimeSpan.FromSeconds(10), stop);
     }
 

@@ -43,6 +43,7 @@ public enum Rule
     NothingHidden,
     NothingDestroyed,
     RecoveryHolds,
+    ClustersApart,
     NotOutvoted,
     SafeStops,
     StoppingNodesAbstain,

@@ -29,7 +29,7 @@ public sealed class OldBackupsTests : IDisposable
             .Select((name, at) => (name, Backup(at, name.EndsWith("other", StringComparison.Ordinal) ? "other" : "dynamo", name.EndsWith("partial", StringComparison.Ordinal))))
             .Select(b => b.name.EndsWith("failed", StringComparison.Ordinal)
                 ? (b.name, b.Item2 with { MayLackWrites = true, Doubts = [new("any record", [], [0])] }) : b).ToArray();
-        Assert.Equal(removed.Split(' ', StringSplitOptions.RemoveEmptyEntries), OldBackups.Surplus(backups, new("dynamo", 0, []), keep));
+        Assert.Equal(removed.Split(' ', StringSplitOptions.RemoveEmptyEntries), OldBackups.Surplus(backups, new("dynamo", 0), keep));
     }
 
     [Fact]

@@ -46,7 +46,6 @@ public sealed class SalvageTests : IDisposable
         Assert.Equal("fig", await site.GetAsync("shop", "hinted"));
         Assert.Equal("plum", await site.GetAsync("shop", "newer"));
         Assert.Equal(ConflictMode.LastWriteWins, (await site.OptionsAsync("logs")).Conflicts);
-        Assert.Null((await site.BackUpAsync()).Backup.FormerFoundings);
     }
 
     [Fact]
@@ -106,7 +105,7 @@ public sealed class SalvageTests : IDisposable
         Assert.Equal(["east"], backup.BucketDatacenters["local"]);
         Assert.Equal((3, true, true, true), (backup.Form, backup.IsSalvage, backup.IsInDoubt, backup.MayLackWrites));
         Assert.DoesNotMatch(TargetLayout.BackupName, backup.Write().Name);
-        Assert.NotEqual(Lineage.NoId, backup.Founding);
+        Assert.NotEqual(0, backup.Founding);
         Assert.True(backup is { Grants: null, Indexes: null });
     }
 
@@ -116,20 +115,19 @@ public sealed class SalvageTests : IDisposable
         await FillAsync();
         var salvage = await SalvageAsync();
         var catalog = new BackupCatalog(_target);
-        var owner = new Lineage(salvage.Backup.Cluster, 1, [salvage.Backup.Founding]);
+        var owner = salvage.Backup.Owner;
         var newer = await Sweep.Records.SavePartsAsync(_target, 0, []) with
         {
             Taken = salvage.Backup.Taken.AddDays(1),
             Founding = owner.Founding,
-            FormerFoundings = owner.Former,
         };
         var name = await catalog.WriteAsync(newer, default);
 
-        var removal = await new OldBackups(_target, default).RemoveAsync(owner.Cluster, keep: 1);
+        var removal = await new OldBackups(_target, default).RemoveAsync(owner.Name, keep: 1);
 
         Assert.Equal((0, 0, 0), (removal!.Backups.Count, removal.Parts, removal.Unowned.Count));
-        var (chosen, warnings) = DefaultBackup.Choose([(salvage.Name, salvage.Backup), (name, newer)], owner);
-        Assert.Equal((name, 0), (chosen, warnings.Count));
+        var chosen = DefaultBackup.Choose([(salvage.Name, salvage.Backup), (name, newer)], owner.Name);
+        Assert.Equal(name, chosen);
         var refusal = await Assert.ThrowsAsync<BackupException>(() => SalvageAsync());
         Assert.Equal($"a salvage needs an empty target, and this one has the backup {name}", refusal.Message);
     }

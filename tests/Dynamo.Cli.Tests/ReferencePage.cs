@@ -51,7 +51,7 @@ internal static class ReferencePage
     [
         ("Inspection", "status ping ready ring transfers hints verify top"),
         ("Buckets", "bucket buckets drop-bucket index drop-index"),
-        ("Members", "join leave replace force-remove split plan commit clear"),
+        ("Members", "init join leave replace force-remove split plan commit clear"),
         ("Maintenance", "can-stop drain compact rate"),
         ("Recovery", "backup restore salvage old-records accept-losses"),
         ("Links", "link sync unlink force-unlink"),

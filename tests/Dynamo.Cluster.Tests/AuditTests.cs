@@ -62,7 +62,7 @@ public sealed class AuditTests : IDisposable
         const string shared = "dynamo { cluster.secret = s, ring.partitions = 4, bucket.n = 2, storage.engine = memory }\n";
         using HostProcess node = new(), second = new(), west = new(), north = new();
         await Task.WhenAll(
-            node.StartAsync(shared), west.StartAsync(shared + "dynamo.cluster.name = west"),
+            node.StartAsync(shared + "dynamo.cluster.founders = [n1]"), west.StartAsync(shared + "dynamo.cluster.name = west"),
             north.StartAsync(shared + "dynamo.cluster.name = north"));
         await RunAsync("put k v --bucket shop");
         foreach (var (command, line) in Changes)

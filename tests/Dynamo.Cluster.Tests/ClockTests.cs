@@ -57,6 +57,7 @@ public sealed class ClockTests : IDisposable
         clock.Step(TimeSpan.FromHours(1));
         Ahead.Variables = clock.Variables;
         for (var i = 0; i < _nodes.Length; i++) await _nodes[i].StartAsync(Conf(i));
+        await _nodes[0].InitAsync();
         await UntilAsync(async () => (await NodesAsync()).Count(n => n.GetProperty("seen").GetString() == "by all") == _nodes.Length);
     }
 

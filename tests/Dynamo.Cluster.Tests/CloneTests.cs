@@ -32,6 +32,7 @@ public sealed class CloneTests : IDisposable
 
         // Most copies suffice, and the third member's saved address still leads to the original.
         await Task.WhenAll(StartCopyAsync(0, staging), StartCopyAsync(1, staging));
+        await AwaitAsync($"{Command("--from-copies")} --yes", _copies[0]);
         await AwaitAsync("put by-command v", _copies[0]);
         Assert.Contains("never seen", (await RunAsync("admin status", _copies[0])).Output, StringComparison.Ordinal);
         Assert.NotEqual(0, (await RunAsync("admin drain n3", _copies[0])).Status);
@@ -51,7 +52,7 @@ public sealed class CloneTests : IDisposable
         await CopyAsync();
 
         await StartCopyAsync(0, "dynamo.cluster { name = shop, secret = \"the secret of the copy\" }");
-        await _copies[0].AwaitLineAsync("rejected by most of its ring");
+        await _copies[0].AwaitLineAsync("waits for a cluster");
 
         Assert.Equal(503, (int)(await PutOverHttpAsync()).StatusCode);
         await AssertOriginalIsUntouchedAsync();
@@ -87,6 +88,7 @@ public sealed class CloneTests : IDisposable
     private async Task CopyAsync()
     {
         await Task.WhenAll(_original.Select((_, index) => StartAsync(_original, index, Shop)));
+        await _original[0].InitAsync();
         await AwaitAsync("put early apple --w 3", _original[0]);
         foreach (var (node, copy) in _original.Zip(_copies))
         {

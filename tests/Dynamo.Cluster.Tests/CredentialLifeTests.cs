@@ -105,7 +105,7 @@ public sealed class CredentialLifeTests(ITestOutputHelper output) : IDisposable
             dynamo credentials token add client reports
             """);
         CopyFolders();
-        await Task.WhenAll(Enumerable.Range(0, _nodes.Length).Select(StartAsync));
+        await Task.WhenAll([.. Enumerable.Range(0, _nodes.Length).Select(StartAsync), AdminAsync("init")]);
         var authority = Regex.Match(await PasteAsync("dynamo credentials list"), @"dynamo-\w+", RegexOptions.None, Limit).Value;
         await AdminAsync($"grant cert:{authority}/shop write --bucket shop");
         await AdminAsync("grant token:reports read --bucket shop");

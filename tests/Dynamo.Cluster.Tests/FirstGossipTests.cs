@@ -28,6 +28,7 @@ public sealed class FirstGossipTests : IDisposable
     public async Task A_node_with_another_setting_is_refused_and_logs_status_and_join_name_it(string key, string here, string there, string said)
     {
         await _first.StartAsync($"dynamo.cluster.founders = [n1]\n{key} = {here}");
+        await _first.InitAsync();
         await _second.StartAsync($"dynamo.node.name = n2\n{Joins(_first)}\n{key} = {there}");
         var join = await _dynamo.RunAsync("admin", "join", _second.Address, "--contact", _first.Address);
         Assert.Equal(2, join.Status);
@@ -49,6 +50,7 @@ public sealed class FirstGossipTests : IDisposable
     public async Task A_setting_that_is_changed_node_by_node_is_warned_of_and_the_nodes_go_on(string key, string here, string there)
     {
         await _first.StartAsync("dynamo.cluster.founders = [n1]");
+        await _first.InitAsync();
         await _second.StartAsync($"dynamo.node.name = n2\n{Joins(_first)}\n{key} = {there}");
         var join = await _dynamo.RunAsync("admin", "join", _second.Address, "--contact", _first.Address);
         Assert.True(join.Status == 0, join.Errors);
@@ -112,6 +114,7 @@ public sealed class FirstGossipTests : IDisposable
     {
         await _first.StartAsync(Pair);
         await _second.StartAsync($"dynamo.node.name = n2\n{Pair}");
+        await _first.InitAsync();
         await UntilAsync(async () => (await MembersAsync(_second)).Length == 2);
     }
 

@@ -2,6 +2,8 @@ using System.Diagnostics;
 using System.Text;
 using System.Threading.Channels;
 using Dynamo.Client;
+using Dynamo.Client.Admin;
+using Dynamo.Core.Membership;
 
 namespace Dynamo.Cluster.Tests;
 
@@ -74,6 +76,13 @@ public sealed class HostProcess : IDisposable
         _output = CollectAsync(_process.StandardOutput, _lines.Writer);
         _errors = _process.StandardError.ReadToEndAsync(CancellationToken.None);
         return null;
+    }
+
+    /// <summary>Creates the cluster that the started node waits for.</summary>
+    public async Task InitAsync()
+    {
+        await using var admin = DynamoAdmin.Open();
+        await admin.InitAsync(NodeAddress.Parse(Address), Limit);
     }
 
     /// <summary>Waits until the started node has printed a line with this text.</summary>

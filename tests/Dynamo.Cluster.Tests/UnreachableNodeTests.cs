@@ -69,6 +69,7 @@ public sealed class UnreachableNodeTests : IDisposable
     private async Task StartAsync(int publicPort)
     {
         await _member.StartAsync("dynamo.cluster.founders = [n1]");
+        await _member.InitAsync();
         await _newcomer.StartAsync($$"""
             dynamo.node.name = n2
             dynamo.cluster { founders = [n1], seeds = ["{{_member.Address}}"] }

@@ -19,6 +19,7 @@ public sealed class Ipv6Tests
         Assert.Equal("::1", AddressOf(second).Host);
 
         await using var admin = DynamoAdmin.Open();
+        await admin.InitAsync(NodeAddress.Parse(seed), Limit);
         Assert.Equal("n2", (await admin.IntroduceAsync(NodeAddress.Parse(seed), AddressOf(second), Limit)).Name);
         await using var dynamo = DynamoClient.Create(new() { Contacts = [NodeAddress.Parse(seed)], Timeout = Limit });
         Assert.Equal(2, (await dynamo.PutAsync("cart", "tea"u8.ToArray(), DynamoContext.None)).Took.Count);

@@ -265,8 +265,11 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         stage split | M25.1 |
         split tree nodes | T9.1 | 800401ff01020200ff01
         last backup | B10.1 | 0164
-        adopt foundings | B11.1 | 020064
-        recover ring | B12.1 | 64
+        init | M40.1 | 0100
+        init done | M41.1 | 0664796e616d6f6401
+        init refused | M42.1 | 026e6f0101016101
+        candidate query | G13.1 |
+        candidate report | G14.1 | 0664796e616d6f026e318001028877665544332211010000000000000000000000000000000000026e3101610101000001020000000000000001026e3101010301000000000000000000000000000000000000
         feed renewal | C10.1 | 026e31016203640107000000000000000900
         """;
 

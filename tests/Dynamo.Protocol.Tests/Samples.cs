@@ -8,6 +8,7 @@ using Dynamo.Core.DataTypes;
 using Dynamo.Core.FailureDetection;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Linearizable;
 using Dynamo.Core.Links;
 using Dynamo.Core.Listing;
@@ -383,8 +384,13 @@ internal static class Samples
         ["stage split"] = StageSplit.Instance,
         ["split tree nodes"] = new SplitTreeRequest(512, new TreeNodes(255, 2, [0, 255])),
         ["last backup"] = new LastBackup(100),
-        ["adopt foundings"] = new AdoptFoundings([0, 100]),
-        ["recover ring"] = new RecoverRing(100),
+        ["init"] = new InitRequest(FromCopies: true, AcceptsAbsent: false),
+        ["init done"] = new InitDone("dynamo", 100, IsNew: true),
+        ["init refused"] = new InitRefused("no", MayPass: true, new("a", 1)),
+        ["candidate query"] = new CandidateQuery(),
+        ["candidate report"] = new CandidateReport(
+            new GossipSyn(Speaker, 1, [], []),
+            new Candidate(new(N1, new("a", 1), 1, MemberStatus.Joining, "", 1), new(2), [N1], HoldsLevel: true, Id: 3, ClusterState.Empty)),
         ["feed renewal"] = new FeedRenewal(N1, "b", 3, 100, new FeedPosition(7, 9)),
         ["feeds request"] = FeedsRequest.Instance,
         ["feeds report"] = new FeedsReport([new("b", IsBuilt: true, Tombstones: 300)]),

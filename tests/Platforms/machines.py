@@ -127,7 +127,6 @@ def gauge(node: Node, name: str) -> float | None:
 
 
 def is_spread(nodes: list[Node]) -> bool:
-    """Founders that start late get a provisional ring, which ignores zones until a plan has replaced it."""
     statuses = [send(node, "GET", "/admin/status") for node in nodes]
     return (all(send(node, "GET", "/health/ready") for node in nodes)
             and all(status and b"one zone holds" not in status for status in statuses)
@@ -151,6 +150,7 @@ def test(programs: Path, work: Path) -> bool:
     nodes = [start_node(programs, work, machine, instance) for machine in MACHINES for instance in INSTANCES]
     survivors = [node for node in nodes if node.machine != LOST]
     lost = [node for node in nodes if node.machine == LOST]
+    subprocess.run([f"{programs}/dynamo", "admin", "init", "--contact", f"{MACHINES[LOST]}:7101", "--timeout", "2m"], check=True)
     wait_until(lambda: is_spread(nodes), "a ring that is spread over the machines")
     load = Load(nodes)
     load.await_puts("before the loss")

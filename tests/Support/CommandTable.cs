@@ -82,6 +82,7 @@ internal static class CommandTable
         new("admin grants --default deny", Fails, Fails),
         new("admin grants --default allow", NotReached, NotReached),
 
+        new("admin init", Done, Done),
         new("admin replace n2 {spare}", NotReached, Refused),
         new("admin clear", NotReached, NotReached),
         new("admin force-remove n2 --yes", NotReached, NotReached),

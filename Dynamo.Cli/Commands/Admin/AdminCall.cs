@@ -53,22 +53,20 @@ internal sealed class AdminCall(
     /// <inheritdoc cref="ClusterOptions.FindAsync"/>
     public Task<(NodeAddress Contact, ClusterInfo Cluster)> FindAsync() => cluster.FindAsync(parsed, Admin, Cancellation);
 
-    /// <summary>Finds a contact that knows the cluster's buckets and grants, and waits for one while the nodes start.</summary>
+    /// <summary>Finds a contact that has a cluster, and waits for one while the nodes start.</summary>
     /// <exception cref="DynamoUnavailableException">No such contact answered.</exception>
     public async Task<(NodeAddress Contact, ClusterInfo Cluster)> FindFormedAsync()
     {
-        var first = await FindAsync();
-        if (Completeness.IsFormed(first.Cluster.Directory.State)) return first;
-        try
-        {
-            return await Contacts.FirstAsync(await ContactsAsync(), GossipTimeout, async contact =>
-                (contact, new ClusterInfo(await Admin.Nodes.FormedDirectoryAsync(contact, GossipTimeout, Cancellation))));
-        }
-        catch (DynamoUnavailableException)
-        {
-            throw NodeQuestions.NotFormed(first.Cluster.Directory);
-        }
+        var found = await new ClusterPoll(this).UntilAsync(
+            (contact, info) => Task.FromResult((Contact: contact, Cluster: info)),
+            found => Completeness.IsFormed(found.Cluster.Directory.State), GossipTimeout, needsFirstResponse: true);
+        return Completeness.IsFormed(found.Cluster.Directory.State) ? found : throw NodeQuestions.NotFormed(found.Cluster.Directory);
     }
+
+    /// <summary>Finds a contact, and waits for one while the nodes start.</summary>
+    /// <exception cref="DynamoUnavailableException">No contact answered.</exception>
+    public Task<NodeAddress> AwaitContactAsync() =>
+        new ClusterPoll(this).UntilAsync((contact, _) => Task.FromResult(contact), _ => true, GossipTimeout);
 
     /// <inheritdoc cref="FindAsync"/>
     public async Task<ClusterInfo> ClusterAsync() => (await FindAsync()).Cluster;

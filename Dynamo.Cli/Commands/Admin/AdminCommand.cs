@@ -7,6 +7,7 @@ internal static class AdminCommand
 {
     public static Command Create() => new("admin", "Inspects the cluster, changes membership and buckets, and runs backups.")
     {
+        InitCommand.Create(),
         PingCommand.Create(), StatusCommand.Create(), RingCommand.Create(), TransfersCommand.Create(), HintsCommand.Create(), VerifyCommand.Create(),
         BucketCommand.Create(), JoinCommand.Create(), LeaveCommand.Create(), ReplaceCommand.Create(), ForceRemoveCommand.Create(), PlanCommand.Create(),
         CommitCommand.Create(), ClearCommand.Create(), DrainCommand.Create(), BackupCommand.Create(), RestoreCommand.Create(),

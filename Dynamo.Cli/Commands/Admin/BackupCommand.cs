@@ -6,6 +6,7 @@ using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Core.Backup;
+using Dynamo.Core.Identity;
 
 namespace Dynamo.Cli.Commands.Admin;
 
@@ -60,7 +61,7 @@ internal static class BackupCommand
             if (call.Get(prune))
                 return await BackupPruning.RunAsync(call, files, call.Get(keep), call.Get(cluster), call.Get(accept));
             var (contact, info) = await call.FindFormedAsync();
-            var owner = Lineage.Of(info.Name, info.Directory.State);
+            var owner = ClusterIdentity.Of(info.Name, info.Directory.State);
             var pruned = call.Get(keep) is { } count
                 ? new PrunedBackup(files, owner, count, call.Cancellation) { AcceptsShrinkage = call.Get(accept) }
                 : null;

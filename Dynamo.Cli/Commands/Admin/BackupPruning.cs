@@ -33,7 +33,7 @@ internal static class BackupPruning
         if (removal.Unowned.Count > 0)
         {
             LiveLine.Warn($"warning: {removal.Unowned.Count} backups were not pruned, because another cluster of the same "
-                + "name made them: see --list. If this cluster was rebuilt and lacks their data, restore it");
+                + $"name made them. The newest is {removal.Unowned[^1]}: see --list, and delete their manifests once you no longer need them");
         }
         if (call.IsJson)
         {

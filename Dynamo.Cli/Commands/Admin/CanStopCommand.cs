@@ -56,7 +56,7 @@ internal static class CanStopCommand
 
         async Task<StopPermission> AskAsync(NodeAddress contact, ClusterInfo cluster)
         {
-            var node = id ??= name is null ? cluster.Node : await FindAsync(call, contact, name);
+            var node = id ??= name is null || name == cluster.Node.Name ? cluster.Node : await FindAsync(call, contact, name);
             return lease is { } duration
                 ? await call.Admin.TakeStopLeaseAsync(contact, node, duration, call.Timeout, call.Cancellation)
                 : new(await call.Admin.StopObstaclesAsync(contact, node, call.Timeout, call.Cancellation), isLeased: false);
@@ -66,7 +66,7 @@ internal static class CanStopCommand
     // A contact that has just started empty knows the members only once it has a ring.
     private static async Task<NodeId> FindAsync(AdminCall call, NodeAddress contact, string name)
     {
-        await call.Admin.Nodes.RingDirectoryAsync(contact, call.Timeout, call.Cancellation);
+        await call.Admin.Nodes.FormedDirectoryAsync(contact, call.Timeout, call.Cancellation);
         var cluster = await call.Admin.ClusterAsync(contact, call.Timeout, call.Cancellation);
         return (cluster.Find(new NodeId(name)) ?? AdminCall.Members(cluster, [name])[0]).Id;
     }

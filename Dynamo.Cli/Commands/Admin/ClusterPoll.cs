@@ -15,9 +15,11 @@ internal sealed class ClusterPoll(AdminCall call, ClusterInfo? known = null)
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
     private ClusterInfo? _known = known;
 
+    /// <param name="needsFirstResponse">Fails at once if no contact responds to the first attempt.</param>
     /// <returns>The first result that is final, or the last one at the limit.</returns>
     /// <exception cref="DynamoUnavailableException">No node responded to the last attempt.</exception>
-    public async Task<T> UntilAsync<T>(Func<NodeAddress, ClusterInfo, Task<T>> ask, Func<T, bool> isFinal, TimeSpan limit)
+    public async Task<T> UntilAsync<T>(
+        Func<NodeAddress, ClusterInfo, Task<T>> ask, Func<T, bool> isFinal, TimeSpan limit, bool needsFirstResponse = false)
     {
         for (var (clock, hasWarned) = (Stopwatch.StartNew(), false); ; await Task.Delay(Interval, call.Cancellation))
         {
@@ -28,7 +30,7 @@ internal sealed class ClusterPoll(AdminCall call, ClusterInfo? known = null)
                 if (isFinal(result) || clock.Elapsed >= limit) return result;
                 hasWarned = false;
             }
-            catch (Exception e) when (IsTransient(e) && clock.Elapsed < limit)
+            catch (Exception e) when (IsTransient(e) && clock.Elapsed < limit && (_known is not null || !needsFirstResponse))
             {
                 if (!hasWarned && !call.IsJson) Console.Error.WriteLine(TerminalText.Line($"dynamo: still waiting: {e.Message}"));
                 hasWarned = true;
@@ -47,8 +49,7 @@ internal sealed class ClusterPoll(AdminCall call, ClusterInfo? known = null)
         }
         catch (Exception e) when (IsTransient(e) && _known?.Present.Select(m => m.Address).ToArray() is [_, ..] members)
         {
-            return await Contacts.FirstAsync(members, call.Timeout, async member =>
-                (member, await call.Admin.ClusterAsync(member, call.Timeout, call.Cancellation)));
+            return await Contacts.FindAsync(members, call.Admin, call.Timeout, call.Cancellation);
         }
     }
 }

@@ -45,6 +45,11 @@ internal static class PlanCommand
             + $"(minimum for these shares: {Human.Bytes(plan.MinBytes)}), about {Human.Duration(plan.ExpectedTime)} without client load");
         if (plan.AdvisesSplit)
             Console.Out.WriteLine($"{plan.PartitionCount} partitions make shares uneven: see 'dynamo admin split'");
+        if (plan.KeepsOneCopy)
+        {
+            Console.Out.WriteLine(
+                "the default N stays 1, so each key has one copy: for more, run 'dynamo admin bucket NAME --n 3 --r 2 --w 2' for each bucket");
+        }
         if (plan.Risks.Count > 0) Console.Out.WriteLine(Risks(plan));
         if (plan.Shortfall is { } harm) Console.Out.WriteLine($"{TerminalText.Line(harm)}; commit needs --yes");
         if (plan.Lost.Count > 0) Console.Out.WriteLine($"no owner left, so their data is lost: {plan.Lost.Count} partitions: {Some(plan.Lost)}");

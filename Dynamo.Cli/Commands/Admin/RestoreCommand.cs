@@ -47,13 +47,7 @@ internal static class RestoreCommand
             var catalog = new BackupCatalog(files);
             var backup = await BackupCommand.FindAsync(call, catalog, call.Get(name));
             var (contact, cluster) = await call.FindFormedAsync();
-            IReadOnlyList<string> warnings = [];
-            if (call.Get(name) is null)
-            {
-                (backup, warnings) = DefaultBackup.Choose(
-                    await ReadAllAsync(catalog, call.Cancellation), Lineage.Of(cluster.Name, cluster.Directory.State));
-            }
-            foreach (var warning in warnings) LiveLine.Warn($"warning: {warning}");
+            if (call.Get(name) is null) backup = DefaultBackup.Choose(await ReadAllAsync(catalog, call.Cancellation), cluster.Name);
             options = options with
             {
                 Approve = adopted => confirm.Require(
@@ -67,7 +61,7 @@ internal static class RestoreCommand
                 report = await restore.RunSkippingAsync(backup, options);
             }
             foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
-            if (call.IsJson) PrintJson(report with { Warnings = [.. warnings, .. report.Warnings] }, options.IsDryRun);
+            if (call.IsJson) PrintJson(report, options.IsDryRun);
             else Print(report, options.IsDryRun);
             ClusterRestore.RequireNoneSkipped(report);
             return ExitCodes.Done;

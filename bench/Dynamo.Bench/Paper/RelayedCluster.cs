@@ -39,6 +39,8 @@ internal sealed class RelayedCluster : IAsyncDisposable
         try
         {
             for (var node = 0; node < Nodes; node++) cluster.OpenRelay(node);
+            await new HostCommands(build.Path, RelayedNodes.SystemName, memoryMiB: 0, [.. nodes.Addresses.Select(RelayedNodes.PortsOf)])
+                .InitAsync();
             for (var node = 0; node < Nodes; node++) await cluster.UntilReadyAsync(node);
             return cluster;
         }

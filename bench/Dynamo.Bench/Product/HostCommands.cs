@@ -14,6 +14,14 @@ internal sealed record HostPorts(int Bound, int Http)
 /// <param name="build">The folder that contains the build's `dynamo`.</param>
 internal sealed class HostCommands(string build, string cluster, int memoryMiB, IReadOnlyList<HostPorts> ports)
 {
+    /// <summary>Creates the cluster, unless the build is of a release whose founders do that by themselves.</summary>
+    public async Task InitAsync()
+    {
+        var dynamo = Path.Combine(build, "dynamo");
+        if ((await Tool.RunAsync(dynamo, ["admin", "--help"])).Contains(" init ", StringComparison.Ordinal))
+            await Tool.RunAsync(dynamo, ["admin", "init", "--contact", $"127.0.0.1:{ports[0].Advertised}", "--timeout", "1m"]);
+    }
+
     /// <summary>Writes the node's configuration beside its data folder.</summary>
     public ProcessStartInfo Of(int node, string dataFolder)
     {

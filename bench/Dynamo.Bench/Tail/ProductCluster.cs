@@ -21,6 +21,9 @@ internal sealed class ProductCluster(Build build, string folder, int nodes, Canc
 
     private IEnumerable<string> Addresses => Enumerable.Range(FirstPort, Nodes).Select(port => $"127.0.0.1:{port}");
 
+    private HostCommands Commands =>
+        new(build.Path, "tail", MemoryMiB, [.. Enumerable.Range(0, Nodes).Select(n => new HostPorts(FirstPort + n, FirstHttpPort + n))]);
+
     public override async Task WipeAsync()
     {
         _keys = await MetricAsync(0, "dynamo_store_keys");
@@ -49,11 +52,9 @@ internal sealed class ProductCluster(Build build, string folder, int nodes, Canc
         base.Dispose();
     }
 
-    protected override ProcessStartInfo CommandOf(int node)
-    {
-        HostPorts[] ports = [.. Enumerable.Range(0, Nodes).Select(n => new HostPorts(FirstPort + n, FirstHttpPort + n))];
-        return new HostCommands(build.Path, "tail", MemoryMiB, ports).Of(node, DataOf(node));
-    }
+    protected override ProcessStartInfo CommandOf(int node) => Commands.Of(node, DataOf(node));
+
+    protected override Task InitAsync() => Commands.InitAsync();
 
     protected override async Task<bool> IsReadyAsync()
     {

@@ -34,6 +34,7 @@ internal abstract class TailCluster(string folder, int nodes, CancellationToken 
     {
         Directory.CreateDirectory(folder);
         for (var node = 0; node < nodes; node++) Start(node);
+        await InitAsync();
         await UntilAsync("the servers' start", IsReadyAsync);
     }
 
@@ -73,6 +74,8 @@ internal abstract class TailCluster(string folder, int nodes, CancellationToken 
     protected virtual string DataOf(int node) => Path.Combine(folder, $"n{node + 1}");
 
     protected abstract ProcessStartInfo CommandOf(int node);
+
+    protected virtual Task InitAsync() => Task.CompletedTask;
 
     protected abstract Task<bool> IsReadyAsync();
 

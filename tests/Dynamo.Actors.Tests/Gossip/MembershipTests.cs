@@ -151,6 +151,8 @@ public sealed class MembershipTests : Akka.TestKit.Xunit2.TestKit
     private IActorRef Start(string hocon = "")
     {
         var settings = hocon.Length == 0 ? _settings : Given.Settings(hocon);
+        if (SavedState.Load(_engine, settings).Members.IsEmpty)
+            SavedState.SaveAsync(_engine, Given.State(Given.Member(Given.N1, Own)).WithRing(8));
         var gossiper = Gossiper.Props(settings, Given.Member(Given.N1, Own), _engine, new Random(1), new PeerTraffic(), [_parent]);
         return Sys.ActorOf(Props.Create(() => new Parent(_parent))).Ask<IActorRef>(gossiper, Given.Long).GetAwaiter().GetResult();
     }

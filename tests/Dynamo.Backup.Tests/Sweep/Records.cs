@@ -3,6 +3,7 @@ using Dynamo.Backup.Restore;
 using Dynamo.Backup.Targets;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Tests.Support;
@@ -13,7 +14,7 @@ namespace Dynamo.Backup.Tests.Sweep;
 internal static class Records
 {
     public const string Cluster = "dynamo";
-    public static readonly Lineage Owner = new(Cluster, Lineage.NoId, []);
+    public static readonly ClusterIdentity Owner = new(Cluster, 0);
     private static readonly Comparer<StorageKey> Order = Comparer<StorageKey>.Create(StorageKey.Compare);
 
     /// <param name="number">Becomes the second of the backup's time.</param>

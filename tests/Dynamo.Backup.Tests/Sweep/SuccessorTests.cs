@@ -3,6 +3,7 @@ using Dynamo.Backup.Format;
 using Dynamo.Backup.Restore;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Identity;
 
 namespace Dynamo.Backup.Tests.Sweep;
 
@@ -15,7 +16,7 @@ public sealed class SuccessorTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void No_write_is_pruned_from_all_backups_or_skipped_without_a_warning(int keep) =>
+    public void No_write_is_pruned_from_all_backups_or_skipped_unasked(int keep) =>
         Assert.Empty(Violations(keep, TargetMutation.None));
 
     [Theory]
@@ -31,7 +32,7 @@ public sealed class SuccessorTests
     public void Backups_during_a_possible_loss_spare_the_last_one_before_it(
         TargetMutation mutation, string nights, string kept)
     {
-        var (cluster, target) = (new Lineage(Records.Cluster, 1, []), new List<(string Name, Manifest Backup)>());
+        var (cluster, target) = (new ClusterIdentity(Records.Cluster, 1), new List<(string Name, Manifest Backup)>());
         foreach (var (at, night) in nights.Index())
         {
             var followsLoss = night == 'L' && mutation != TargetMutation.LossesNotStored;
@@ -157,17 +158,28 @@ public sealed class SuccessorTests
                     if (!PrunesSafely()) return $"{steps}: pruned";
                     break;
                 default:
-                    var (name, warnings) = DefaultBackup.Choose(target, cluster);
-                    if (contents[name] is [] || (warnings is [] && !HasAll(contents[name]))) return $"{steps}: skipped";
-                    writes.UnionWith(contents[name]);
-                    var restored = target.Single(b => b.Name == name).Backup.Lineage;
-                    cluster = cluster with { Former = [.. cluster.Former.Union(restored.Foundings)] };
+                    var name = Choose();
+                    if (name is not null && !HasAll(contents[name])) return $"{steps}: skipped";
+                    writes.UnionWith(contents[name ?? target[^1].Name]);
                     break;
             }
         }
         return null;
 
-        Lineage Found(int at) => new(Records.Cluster, mutation == TargetMutation.FoundingsNotStored ? Lineage.NoId : at + 1, []);
+        ClusterIdentity Found(int at) => new(Records.Cluster, mutation == TargetMutation.FoundingsNotStored ? 0 : at + 1);
+
+        // Null: the operator is asked.
+        string? Choose()
+        {
+            try
+            {
+                return DefaultBackup.Choose(target, cluster.Name);
+            }
+            catch (BackupException e) when (e.Message.Contains("several clusters", StringComparison.Ordinal))
+            {
+                return null;
+            }
+        }
 
         bool HasAll(IEnumerable<int> some) => !contents.Values.SelectMany(saved => saved).Except(some).Any();
 
@@ -179,12 +191,11 @@ public sealed class SuccessorTests
         }
     }
 
-    private static Manifest ManifestOf(Lineage cluster, int records) => new(
-        Manifest.CurrentForm, cluster.Cluster, DateTimeOffset.UnixEpoch, 1, BucketOptions.Default,
+    private static Manifest ManifestOf(ClusterIdentity cluster, int records) => new(
+        Manifest.CurrentForm, cluster.Name, DateTimeOffset.UnixEpoch, 1, BucketOptions.Default,
         new Dictionary<string, BucketOptions>(), [], [], MayLackWrites: false,
         [new(0, "", records, records, ["a replica"]) { LiveRecords = records }])
     {
         Founding = cluster.Founding,
-        FormerFoundings = cluster.Former,
     };
 }

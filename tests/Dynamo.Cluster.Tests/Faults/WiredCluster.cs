@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Cluster.Tests.Faults;
@@ -58,7 +59,15 @@ internal sealed class WiredCluster : IDisposable
         node.Dispose();
     }
 
-    public Task StartAsync() => Task.WhenAll(Nodes.Select(n => n.StartAsync()));
+    /// <param name="admin">Needed with TLS.</param>
+    public async Task StartAsync(DynamoAdmin? admin = null)
+    {
+        await Task.WhenAll(Nodes.Select(n => n.StartAsync()));
+        // The founders of the previous release need no init.
+        if (Nodes[0].Program != Programs.Host) return;
+        await using var own = admin is null ? DynamoAdmin.Open() : null;
+        await (admin ?? own!).InitAsync(Nodes[0].Address, TimeSpan.FromMinutes(1));
+    }
 
     /// <summary>The lanes from a node to all others.</summary>
     public IEnumerable<Lane> From(WiredNode node) => Nodes.Where(n => n != node).Select(n => LaneOf(node.Index, n.Index));

@@ -26,6 +26,7 @@ outside() { unshare --mount sh -c 'mount --bind outside-hosts /etc/hosts && exec
 
 compose() {
   for i in 1 2 3; do echo "192.0.2.1$i n$i" >>hosts; start $i dynamo-host --config "../n$i.conf"; done
+  await outside admin init --contact 192.0.2.11:7100
   for i in 1 2 3; do await ready $i; done
   await outside put cart apple --contact 192.0.2.11:7100
   [ "$(outside get cart --contact 192.0.2.12:7100 | sort -u)" = apple ]
@@ -37,8 +38,9 @@ admin() { outside admin "$@" --contact dynamo-0.dynamo.shop.svc:7100; }
 kubernetes() {
   for i in 0 1 2 3; do echo "192.0.2.1$i dynamo-$i.dynamo.shop.svc" | tee -a hosts >>outside-hosts; done
   pod 0
-  await health 0 'has met no other node'
+  await health 0 'waits for a cluster'
   for i in 1 2 3; do pod $i; done
+  await admin init
   for i in 0 1 2 3; do await ready $i; done
   await outside put cart apple --w 3 --contact dynamo-1.dynamo.shop.svc:7100
 

@@ -24,7 +24,7 @@ internal sealed class NodeOperator(
             if (draw.IsUpgraded && OldProgramsFactAttribute.Folder is { } previous)
                 node.Program = Path.Combine(previous, "host", "dynamo-host");
         }
-        await cluster.StartAsync();
+        await cluster.StartAsync(admin);
         await _steps.UntilReadyAsync();
     }
 

@@ -33,7 +33,7 @@ public sealed class WorldTests(ITestOutputHelper output)
         using var credentials = new Credentials();
         using var cluster = new WiredCluster(2, credentials.Settings, new Machine { HasSmallDisk = false, HasOwnClock = false });
         await using var admin = DynamoAdmin.Open(new() { Tls = credentials.TlsOf(Credentials.Admin) });
-        await cluster.StartAsync();
+        await cluster.StartAsync(admin);
         await Waiting.UntilAsync(() => Settling.IsWholeAsync(cluster, admin), World.Limit, "a whole cluster");
 
         var cut = FaultKind.All.Single(kind => kind.Name == "cut");

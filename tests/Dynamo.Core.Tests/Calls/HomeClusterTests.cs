@@ -1,123 +1,77 @@
 using Dynamo.Core.Calls;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Tests.Identity;
+using static Dynamo.Core.Calls.SightingVerdict;
 
 namespace Dynamo.Core.Tests.Calls;
 
 public sealed class HomeClusterTests
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
-    private readonly HomeCluster _client = new(Timeout);
-    private TimeSpan _now;
+    private static readonly ClusterState Production = Clusters.Of(1, "abc"), Staging = Clusters.Of(2, "xyz");
+
+    private readonly HomeCluster _home = new(TimeSpan.FromSeconds(1));
+    private string _contacts = "abc";
 
     [Fact]
-    public void A_cluster_that_has_responded_beside_the_home_cluster_is_reported_once_and_never_followed()
-    {
-        Hear("shop", 1, 2, 3);
-        Assert.Equal(SightingVerdict.NewRival, Hear("shop", 7, 8));
-        Assert.Equal("'shop' at h:7, h:8", Assert.Single(_client.Responded(At(2))).ToString());
-
-        Assert.Equal(SightingVerdict.Other, HearInOutage("shop", 8, 7, 9));
-        Assert.Empty(_client.Responded(At(2)));
-    }
+    public void A_cluster_that_lists_all_contacts_is_used_at_once() => Assert.Equal(Home, See(Production, 'a'));
 
     [Fact]
-    public void A_rebuilt_cluster_is_followed_once_no_member_has_responded_for_the_timeout()
+    public void Contacts_of_two_clusters_are_refused_until_one_stops()
     {
-        Hear("shop", 1, 2, 3);
-        Assert.Equal(SightingVerdict.NewRival, Hear("shop", 7, 8));
-        _now += Timeout / 2;
-        Assert.Equal(SightingVerdict.Other, Hear("shop", 7, 8));
-        _now += Timeout / 2;
-        Assert.Equal(SightingVerdict.Successor, Hear("shop", 7, 8));
-        Assert.Equal(SightingVerdict.Home, Hear("shop", 8, 7));
-        Assert.Equal(SightingVerdict.NewRival, Hear("shop", 1, 2, 3));
+        _contacts = "ax";
+        Assert.Equal([Undecided, Other], [See(Production, 'a'), See(Staging, 'x')]);
+        Assert.Equal(
+            "the contacts belong to different clusters: 'c' (id 1) at a:1, b:1, c:1; 'c' (id 2) at x:1, y:1, z:1", _home.Conflict);
+
+        Assert.Equal([Undecided, Home], [See(Production, 'a', 5), See(Production, 'a', 6)]);
+        Assert.Null(_home.Conflict);
     }
 
     [Fact]
-    public void A_namesake_at_a_member_s_address_is_followed_only_once_the_other_members_are_silent()
+    public void A_stranger_at_a_member_s_address_loses_to_the_cluster_that_lists_it()
     {
-        var stranger = Seen("shop", 3) with { FoundingId = 2 };
-        Hear("shop", 1, 2, 3);
-        Assert.Equal(SightingVerdict.NewRival, Hear(stranger));
-        _now += Timeout;
-        Assert.Single(_client.Responded(At(1)));
-        Assert.Equal(SightingVerdict.NewRival, Hear(stranger));
-        _now += Timeout;
-        Assert.Equal(SightingVerdict.Successor, Hear(stranger));
+        Assert.Equal([Undecided, Home], [See(Clusters.Of(2, "cxy"), 'c'), See(Production, 'a')]);
+        Assert.Equal(1, _home.Home!.Identity.Founding);
     }
 
     [Fact]
-    public void A_new_founding_id_of_the_same_members_is_no_other_cluster()
+    public void A_waiting_node_is_used_only_until_a_cluster_responds()
     {
-        Hear("shop", 1, 2, 3);
-        Assert.Equal(SightingVerdict.Home, Hear(Seen("shop", 2, 1, 3) with { FoundingId = 2 }));
+        var waiting = ClusterState.Empty.With(Clusters.MemberAt('a'));
+        Assert.Equal([Undecided, Home], [See(waiting, 'a'), See(waiting, 'a', 1)]);
+        Assert.Equal([Home, Other], [See(Production, 'b', 2), See(waiting, 'a', 9)]);
+    }
+
+    [Theory]
+    [InlineData("c", 2, "abc", Successor)] // A rebuild.
+    [InlineData("renamed", 1, "abc", Successor)]
+    [InlineData("c", 2, "cxy", Other)]
+    [InlineData("other", 2, "abc", Other)]
+    internal void A_silent_cluster_is_followed_only_by_one_that_has_most_contacts(
+        string name, long id, string nodes, SightingVerdict verdict)
+    {
+        See(Production, 'a');
+        var rival = Clusters.Of(id, nodes);
+        Assert.Equal([NewRival, Other, verdict], [See(rival, 'c', 1, name), See(rival, 'c', 1.5, name), See(rival, 'c', 2, name)]);
     }
 
     [Fact]
-    public void Founders_that_have_not_met_are_one_cluster()
+    public void A_rival_is_reported_once_and_not_followed_while_a_member_responds()
     {
-        Hear(Seen("shop", 1) with { IsFormed = false });
-        Assert.Equal(SightingVerdict.Home, Hear(Seen("shop", 2) with { IsFormed = false }));
-        Assert.Equal(SightingVerdict.Home, Hear("shop", 3, 1));
+        See(Production, 'a');
+        foreach (var second in Enumerable.Range(1, 3))
+        {
+            Assert.Equal(NewRival, See(Clusters.Of(2, "abc"), 'c', 2 * second));
+            Assert.Equal(second == 1 ? 1 : 0, _home.Responded(Clusters.MemberAt('a').Address).Count);
+        }
     }
 
-    [Fact]
-    public void A_founder_that_has_lost_its_disk_does_not_open_the_way_to_another_cluster()
+    private SightingVerdict See(ClusterState state, char node, double seconds = 0, string name = "c")
     {
-        Hear("shop", 1, 2, 3);
-        Hear("shop", 7);
-        Assert.Equal(SightingVerdict.Home, Hear(Seen("shop", 1) with { IsFormed = false }));
-        Assert.Equal(SightingVerdict.Other, HearInOutage("shop", 7));
-        Assert.Equal(SightingVerdict.Home, Hear("shop", 2, 3));
-    }
-
-    [Fact]
-    public void A_new_name_is_followed_only_once_no_member_responds_under_the_old_one()
-    {
-        Hear("shop", 1, 2, 3);
-        Hear("west", 1, 2, 3);
-        _now += Timeout;
-        Hear("shop", 2, 1, 3);
-        Assert.Equal(SightingVerdict.NewRival, Hear("west", 1, 2, 3));
-        _now += Timeout;
-        Assert.Equal(SightingVerdict.Successor, Hear("west", 1, 2, 3));
-    }
-
-    [Fact]
-    public void The_client_of_a_copy_never_follows_the_original_whose_addresses_the_copy_lists()
-    {
-        Hear("staging", 11, 2, 3);
-        Assert.Equal(SightingVerdict.Other, HearInOutage("shop", 2, 1, 3));
-    }
-
-    [Fact]
-    public void A_cluster_with_another_name_and_other_addresses_is_never_followed()
-    {
-        Hear("east", 1);
-        Assert.Equal(SightingVerdict.Other, HearInOutage("west", 2));
-    }
-
-    private static NodeAddress At(int port) => new("h", port);
-
-    // The first port is that of the node that responds.
-    private static ClusterSighting Seen(string name, params int[] ports) =>
-        new(name, FoundingId: 1, At(ports[0]), [.. ports.Select(At)], IsFormed: true);
-
-    private SightingVerdict HearInOutage(string name, params int[] ports)
-    {
-        Hear(name, ports);
-        _now += 100 * Timeout;
-        return Hear(name, ports);
-    }
-
-    private SightingVerdict Hear(string name, params int[] ports) => Hear(Seen(name, ports));
-
-    private SightingVerdict Hear(ClusterSighting seen)
-    {
-        var verdict = _client.Judge(seen, _now);
-        if (verdict is not (SightingVerdict.Home or SightingVerdict.Successor)) return verdict;
-        _client.Use(seen, isSuccessor: verdict == SightingVerdict.Successor);
-        _client.Responded(seen.Source);
+        var seen = new ClusterSighting(name, new($"{node}"), state);
+        var verdict = _home.Judge(seen, [.. Clusters.AddressesOf(_contacts)], TimeSpan.FromSeconds(seconds));
+        if (verdict is Home or Successor) _home.Use(seen);
         return verdict;
     }
 }

@@ -45,28 +45,6 @@ public sealed class DisasterModelTests
             : ModelNode.Boot(id, intact.State, ModelNode.Intact with { Gaps = StoreGaps.None.Open(default, default) });
     }
 
-    [Theory]
-    [InlineData(Founding - 500)]
-    [InlineData(Founding + 500)]
-    public void An_original_disk_never_condemns_a_recovery_and_is_foreign_before_the_recovery_reaps(long nowMs)
-    {
-        foreach (var (copy, original, since) in Forks())
-        {
-            var marked = ModelNode.Boot(Nodes[0], copy, ModelNode.MarkedCopy).Receive(Nodes[1], Founded);
-            var recovered = After(marked.State.With(marked.Store.FirstRollCall(marked.State, nowMs)!), since);
-            var (running, returned) = (new RollCalls(recovered).Stamp, new RollCalls(original).Stamp);
-            var met = new RollCalls(recovered.Merge(original));
-
-            Assert.Equal(running, met.Stamp);
-            Assert.False(met.IsOld(running));
-            var isForeign = History.Of(recovered, Nodes[0]).Ends(History.Of(original, Nodes[1]));
-            // A member may be behind the one that reaps.
-            if (running.Call + RollStamp.MaxLag > AnswerLog.CallsToReap)
-                Assert.True(isForeign && !running.Matches(returned));
-            if (since == 0) Assert.False(isForeign);
-        }
-    }
-
     [Fact]
     public void A_disk_of_an_unmarked_fork_condemns_the_running_stores_unless_it_is_marked()
     {
@@ -79,22 +57,6 @@ public sealed class DisasterModelTests
             var running = ModelNode.Boot(Nodes[1], After(fork.Copy, fork.Since), ModelNode.Intact);
             return running.Receive(returned.Id, returned.State).Store.IsOld;
         }
-    }
-
-    [Theory]
-    [InlineData(FeatureLevel.V080)]
-    [InlineData(FeatureLevel.V090)]
-    internal void Volumes_that_meet_a_founding_of_empty_stores_show_a_possible_loss(FeatureLevel ofVolumes)
-    {
-        var volumes = Boot(Founded with { Header = new(ofVolumes, Founding) }, ClusterState.Empty);
-        var empties = Boot(Founded.With(new ClusterHeader(FeatureLevel.V090, Founding + 1)), ClusterState.Empty);
-        Assert.False(PossibleLoss.Stands(Boot(volumes.With(new ClusterHeader(FeatureLevel.V090)), volumes)));
-        Assert.False(PossibleLoss.Stands(Boot(empties, empties)));
-
-        var met = Boot(empties.Merge(volumes), volumes);
-
-        Assert.True(PossibleLoss.Stands(met));
-        Assert.False(PossibleLoss.Stands(Boot(PossibleLoss.Accept(met), met)));
     }
 
     private static ClusterState Boot(ClusterState state, ClusterState saved) => Nodes.Aggregate(state, (all, node) =>

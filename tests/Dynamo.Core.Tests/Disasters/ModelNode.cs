@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Disasters;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Migration;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
@@ -11,10 +13,10 @@ using Dynamo.Core.Versioning;
 namespace Dynamo.Core.Tests.Disasters;
 
 /// <summary>
-/// A node that feeds the real <see cref="StoreLifecycle"/> and <see cref="RecoveryRounds"/> as the gossiper does. It
+/// A node that feeds the real <see cref="StoreLifecycle"/> as the gossiper does. It
 /// decides nothing itself, and its store executes each effect at once.
 /// </summary>
-internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, RecoveryRounds Recovery, StoreFacts Facts)
+internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, StoreFacts Facts)
 {
     public const long NowMs = 1_000_000;
     public const string Site = "east";
@@ -28,12 +30,6 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
 
     public NodeId Id => Store.Self;
 
-    public HistoryCount Histories => Recovery.Guard.Count;
-
-    public bool Serves => !Histories.IsOutvoted(State);
-
-    public OwnHistory Own => Recovery.HistoryOf(State, Store, Facts.Gaps);
-
     /// <summary>All effects so far.</summary>
     public ImmutableList<StoreEffect> Effects { get; init; } = [];
 
@@ -43,29 +39,20 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     /// <summary>The state that an old store saves; null: the store is not old.</summary>
     public ClusterState? SetAsideWith { get; init; }
 
-    /// <summary>For a search that limits them.</summary>
-    public int Restarts { get; init; }
-
     /// <summary>What tells two nodes of a search apart.</summary>
     public object Key => (
         State.Entries.Hash, State.Ring.Epoch, Facts.Gaps.IsEmpty, Store.Answers.Last, Store.Answers.IsTrusted,
-        Store with { Answers = AnswerLog.Empty, Saved = ClusterState.Empty }, Recovery.HasEnrolled,
-        Recovery.ServedRounds, string.Concat(Recovery.Met), Histories.HasMetMajority, Restarts,
-        string.Concat(Histories.Shown.Select(peer => $"{peer.Key}{(int)peer.Value.Side}{peer.Value.Abstains}")));
+        Store with { Answers = AnswerLog.Empty, Saved = ClusterState.Empty });
 
     // Null: no write of a rollback has ended since the last report.
     private bool? HasWrittenRollback { get; init; }
 
-    /// <param name="rounds">In place of each wait of several rounds, so that a search stays small.</param>
-    public static ModelNode Boot(
-        NodeId id, ClusterState saved, StoreFacts facts, AnswerLog? answers = null,
-        int rounds = RecoveryRounds.DefaultSettleRounds)
+    public static ModelNode Boot(NodeId id, ClusterState saved, StoreFacts facts, AnswerLog? answers = null)
     {
-        var store =
-            StoreLifecycle.Open(id, Site, StateMigration.Apply(saved, id, facts), answers ?? AnswerLog.Empty, facts)
-            with
-            { EmptyRounds = rounds };
-        var node = new ModelNode(store.Saved.With(MemberOf(id)), store, new(id) { SettleRounds = rounds }, facts);
+        saved = StateMigration.Apply(saved, id, facts);
+        var waits = facts.IsCopy || !Completeness.IsFormed(saved);
+        var store = StoreLifecycle.Open(id, Site, waits ? StoreCopy.Brought(saved) : saved, answers ?? AnswerLog.Empty, facts);
+        var node = new ModelNode((waits ? ClusterState.Empty : saved).With(MemberOf(id)), store, facts);
         return node.On(new StoreEvent.Opened()).On(new StoreEvent.Adopting());
     }
 
@@ -108,32 +95,16 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     public static object KeyOf(ImmutableArray<ModelNode> world) =>
         world.Aggregate((object)0, (key, node) => (key, node.Key));
 
-    public ModelNode Restart() =>
-        Boot(Id, State, Facts with { IsCopy = false }, Store.Answers, Recovery.SettleRounds)
-            with
-        { FailsWrites = FailsWrites };
+    public ModelNode Restart() => Boot(Id, State, Facts with { IsCopy = false }, Store.Answers) with { FailsWrites = FailsWrites };
 
     public ModelNode MeetFormerLife() => On(new StoreEvent.FormerLifeMet()).On(new StoreEvent.Adopting());
-
-    public ModelNode HearSyn(ModelNode peer) => HearSyn(peer.Id, peer.State, [History.ToSetting(peer.Own.History)]);
-
-    public ModelNode HearSyn(NodeId peer, ClusterState theirs, ImmutableArray<AgreedSetting> settings)
-    {
-        var node = State.Equals(theirs) && History.Find(settings) is not null ? On(new StoreEvent.HistoryTaken()) : this;
-        var guard = Recovery.Guard.HearSyn(node.Own, peer, MemberOf(peer).Address, settings);
-        return node with { Recovery = Recovery with { Guard = guard } };
-    }
-
-    public ModelNode Found(ClusterState founded) => On(new StoreEvent.HistoryTaken()).Change(founded);
 
     /// <summary>A whole exchange, in which this node gets the peer's state.</summary>
     public ModelNode Receive(NodeId peer, ClusterState difference)
     {
         if (Store.IsOld) return this;
-        var (recovery, merged) = Recovery.Differs(peer).Merge(Own, peer, MemberOf(peer).Address, difference);
-        var node = this with { Recovery = recovery };
-        if (merged is null) return node;
-        (node, merged) = node.On(new StoreEvent.Merged(State, difference.Header), merged);
+        var accepted = GossipExchange.Accept(State, peer, difference);
+        var (node, merged) = On(new StoreEvent.Merged(State), Completeness.IsFormed(State) ? accepted : accepted.Merge(Store.Saved));
         return node.Change(merged);
     }
 
@@ -145,12 +116,7 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     }
 
     /// <summary>The part of a gossip round that does not concern roll calls.</summary>
-    public ModelNode Round()
-    {
-        var node = On(new StoreEvent.Adopting()).On(new StoreEvent.RoundBegan());
-        var (recovery, state) = node.Recovery.Step(node.State, node.Store, node.Facts.Gaps, NowMs);
-        return (node with { Recovery = recovery }).Change(state);
-    }
+    public ModelNode Round() => On(new StoreEvent.Adopting());
 
     /// <summary>The step before the node begins or answers a roll call.</summary>
     public ModelNode Report()
@@ -164,9 +130,7 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Recov
     public ModelNode BeginCall()
     {
         var calls = new RollCalls(State);
-        var call =
-            Store.LacksRollCalls(State) ? Store.FirstRollCall(State, NowMs) : calls.MayBegin ? calls.Begin() : null;
-        return call is null ? this : Change(State.With(call));
+        return calls.MayBegin ? Change(State.With(calls.Begin())) : this;
     }
 
     /// <summary>Answers the latest roll call, if the node may.</summary>

@@ -15,12 +15,12 @@ public sealed class FeatureLevelTests
     private static readonly ClusterState Alone = ClusterState.Empty.With(Of(A));
     private static readonly ClusterState Upgraded = Found(Alone.With(Of(B))) with { Header = default };
     private static readonly ClusterState Previous = Upgraded.With(new ClusterHeader(V0130));
-    private readonly LevelVotes _votes = new(isHeld: false, isNew: true);
+    private readonly LevelVotes _votes = new(isHeld: false);
 
     [Fact]
     public void The_level_rises_once_each_member_has_been_up_after_the_last_vote()
     {
-        var (votes, state) = (new LevelVotes(isHeld: false, isNew: false), Upgraded.With(Of(C)));
+        var (votes, state) = (new LevelVotes(isHeld: false), Upgraded.With(Of(C)));
         state = state with { Members = state.Members.SetItem(C, state.Members[C] with { Status = MemberStatus.Up }) };
         FeatureLevel? LevelWithout(NodeId down) => votes.Count(new ClusterView(A, state, [down])).Level;
 
@@ -40,7 +40,7 @@ public sealed class FeatureLevelTests
     [InlineData(V0150, 2, false, true, V0150)] // So low a level cannot be held.
     internal void The_level_rises_when_all_accept_it(FeatureLevel vote, long incarnation, bool isDown, bool isHeld, FeatureLevel? level)
     {
-        var votes = new LevelVotes(isHeld, isNew: false);
+        var votes = new LevelVotes(isHeld);
         votes.Heard(Vote(vote) with { Incarnation = incarnation }, Upgraded);
         Assert.Equal(level, votes.Count(new ClusterView(A, Upgraded, isDown ? [B] : [])).Level);
     }
@@ -54,19 +54,11 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public void A_cluster_is_founded_at_the_latest_level_unless_a_node_is_old_or_held()
-    {
-        Assert.Equal(new ClusterHeader(V0150, 7), Found(Alone).Header);
-        Assert.Equal(V050, Found(Alone.With(_votes.Heard(Vote(V050), Alone))).Level);
-        Assert.Equal(V050, Found(new LevelVotes(isHeld: true, isNew: true).Start(Alone)).Level);
-    }
-
-    [Fact]
     public void A_raised_level_refuses_old_nodes_and_outlasts_a_hold()
     {
-        var (raised, held) = (Upgraded.With(new ClusterHeader(V0150)), new LevelVotes(isHeld: true, isNew: false));
-        Assert.Equal((false, true), (_votes.IsTooOld(Vote(V0130), Previous), _votes.IsTooOld(Vote(V0130), raised)));
-        Assert.Equal((V0130, V0150), (held.Announced(held.Start(Previous)), held.Announced(held.Start(raised))));
+        var (raised, held) = (Upgraded.With(new ClusterHeader(V0150)), new LevelVotes(isHeld: true));
+        Assert.Equal((false, true), (LevelVotes.IsTooOld(Vote(V0130), Previous), LevelVotes.IsTooOld(Vote(V0130), raised)));
+        Assert.Equal((V0130, V0150), (held.Announced(Previous), held.Announced(raised)));
         held.Heard(Vote(V0150), Previous);
         Assert.Equal(V0130, held.Count(new ClusterView(A, Previous, [])).Level);
     }
@@ -74,28 +66,14 @@ public sealed class FeatureLevelTests
     [Fact]
     public void Below_level_0_12_0_an_upgraded_minority_yields_and_a_majority_does_not()
     {
-        var votes = new LevelVotes(isHeld: true, isNew: false);
-        var state = new Founding([A, B, C], 8, 2, hasSeeds: false).Found(Alone.With(Of(B)).With(Of(C)), A)
-            with
-        { Header = new(V0110) };
+        var votes = new LevelVotes(isHeld: true);
+        var state = Found(Alone.With(Of(B)).With(Of(C))) with { Header = new(V0110) };
 
         Assert.Equal(V0150, votes.Announced(state));
-        Assert.True(votes.IsTooOld(Vote(V0130), state) && votes.MustYield(Vote(V0130), state));
+        Assert.True(LevelVotes.IsTooOld(Vote(V0130), state) && votes.MustYield(Vote(V0130), state));
         Assert.False(votes.MustYield(Vote(V0130) with { Node = new("stranger") }, state));
         votes.Heard(Vote(V0150) with { Node = C }, state);
         Assert.False(votes.MustYield(Vote(V0130), state));
-    }
-
-    [Fact]
-    public void A_founder_that_lost_its_disk_does_not_raise_its_cluster()
-    {
-        var refounded = Found(Alone);
-        Assert.False(_votes.IsTooOld(Vote(V0120), refounded));
-        Assert.Equal(V050, _votes.Heard(Vote(V050), refounded).Level);
-        // The peer accepts 0.6.0, and its cluster may still be held below that.
-        Assert.Equal(V050, _votes.Heard(Vote(V060), refounded).Level);
-        Assert.Equal(default, _votes.Met(GossipDigest.MarksOf(Upgraded), refounded));
-        Assert.Equal(refounded.Header, _votes.Met(GossipDigest.MarksOf(ClusterState.Empty.With(Of(B)).With(Of(C))), refounded));
     }
 
     [Fact]
@@ -111,18 +89,7 @@ public sealed class FeatureLevelTests
         Assert.Equal(GossipDigest.HashOf(relayed), GossipDigest.HashOf(state));
     }
 
-    [Fact]
-    public void A_client_follows_another_founding_once_the_former_members_are_silent()
-    {
-        var router = new Router(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
-        router.TryUse(B, Upgraded.With(Upgraded.Ring.Again()), []);
-        router.Reach.Heard(B);
-        Assert.False(router.TryUse(A, Found(Alone), []));
-        router.Reach.Failed(B, TimeSpan.Zero);
-        Assert.True(router.TryUse(A, Found(Alone), []));
-    }
-
-    private static ClusterState Found(ClusterState state) => new Founding([A, B], 8, 2, hasSeeds: false) { Id = 7 }.Found(state, A);
+    private static ClusterState Found(ClusterState state) => state.With(FirstRing.Of([.. state.Members.Values], 8, 2));
 
     private static Member Of(NodeId id) => new(id, new NodeAddress(id.Name, 1), 2, MemberStatus.Joining, "", 1);
 

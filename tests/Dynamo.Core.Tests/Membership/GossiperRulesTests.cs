@@ -14,7 +14,6 @@ public sealed class GossiperRulesTests
 {
     private static readonly NodeId A = new("a");
     private static readonly NodeId B = new("b");
-    private static readonly Founding NoFounder = new([], 8, 3, hasSeeds: true);
     private static readonly ClusterState Two = ClusterState.Empty.With(Of(A)).With(Of(B));
 
     // ---- rounds
@@ -137,7 +136,7 @@ public sealed class GossiperRulesTests
     [Fact]
     public void Gossip_about_a_past_incarnation_is_refuted_and_the_status_kept()
     {
-        var (self, state) = OwnMember.Adopt(Of(A), Two.With(Of(A) with { Incarnation = 5, Address = new NodeAddress("old", 1), Status = MemberStatus.Leaving }), NoFounder);
+        var (self, state) = OwnMember.Adopt(Of(A), Two.With(Of(A) with { Incarnation = 5, Address = new NodeAddress("old", 1), Status = MemberStatus.Leaving }));
         Assert.Equal((6, MemberStatus.Leaving, Of(A).Address), (self.Incarnation, self.Status, self.Address));
         Assert.Equal(self, state.Members[A]);
     }
@@ -145,40 +144,9 @@ public sealed class GossiperRulesTests
     [Fact]
     public void Its_removal_is_not_refuted()
     {
-        var (self, _) = OwnMember.Adopt(Of(A), Two.With(Of(A) with { Incarnation = 5, Status = MemberStatus.Removed }), NoFounder);
+        var (self, _) = OwnMember.Adopt(Of(A), Two.With(Of(A) with { Incarnation = 5, Status = MemberStatus.Removed }));
         Assert.Equal((5, MemberStatus.Removed), (self.Incarnation, self.Status));
     }
-
-    [Fact]
-    public void A_founder_makes_the_first_ring_and_another_node_does_not()
-    {
-        Assert.False(OwnMember.Adopt(Of(A), Two, new Founding([A, B], 8, 3, hasSeeds: true)).State.Ring.Serving.IsNone);
-        Assert.True(OwnMember.Adopt(Of(A), Two, new Founding([B], 8, 3, hasSeeds: true)).State.Ring.Serving.IsNone);
-    }
-
-    [Fact]
-    public void A_founder_first_meets_the_others_for_they_may_have_a_ring_already()
-    {
-        var founding = new Founding([A, B], 8, 3, hasSeeds: true);
-        Assert.True(founding.Found(ClusterState.Empty.With(Of(A)), A).Ring.Serving.IsNone);
-        Assert.False(founding.Found(Two, A).Ring.Serving.IsNone);
-    }
-
-    [Fact]
-    public void A_founder_that_meets_nobody_makes_the_ring_after_ten_rounds()
-    {
-        var (founding, alone) = (new Founding([A, B], 8, 3, hasSeeds: true), ClusterState.Empty.With(Of(A)));
-        for (var i = 0; i < 9; i++) founding.RoundBegan();
-        Assert.True(founding.Found(alone, A).Ring.Serving.IsNone);
-        founding.RoundBegan();
-        Assert.False(founding.Found(alone, A).Ring.Serving.IsNone);
-    }
-
-    [Theory]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    public void The_only_founder_makes_the_ring_at_once_if_there_is_nobody_to_ask(bool hasSeeds, bool isMade) =>
-        Assert.Equal(isMade, !new Founding([A], 8, 3, hasSeeds).Found(ClusterState.Empty.With(Of(A)), A).Ring.Serving.IsNone);
 
     [Fact]
     public void A_node_reports_that_it_knows_of_a_plan()
@@ -186,7 +154,7 @@ public sealed class GossiperRulesTests
         var founding = Two.With(RingVersion.Founding(HashRing.Founding([A, B], 8, 3)));
         var planned = RingPlan.Of(founding.Stage(B, ChangeKind.Leave), BucketOptions.Default, _ => true).Commit(founding.Stage(B, ChangeKind.Leave), B, _ => true);
         Assert.DoesNotContain(A, planned.Ring.Reports.Keys);
-        Assert.Contains(A, OwnMember.Adopt(planned.Members[A], planned, NoFounder).State.Ring.Reports.Keys);
+        Assert.Contains(A, OwnMember.Adopt(planned.Members[A], planned).State.Ring.Reports.Keys);
     }
 
     [Fact]

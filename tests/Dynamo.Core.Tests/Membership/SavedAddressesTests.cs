@@ -17,8 +17,8 @@ public sealed class SavedAddressesTests
     [InlineData(true, true, true, "n1 n2")]
     [InlineData(true, false, true, "n1 n2 n4")]
     [InlineData(false, true, true, "n1 n2 n4")]
-    [InlineData(false, true, false, "n1 n2 n3 n4")]
-    public void A_node_of_a_renamed_cluster_hides_the_members_whose_addresses_are_in_doubt(
+    [InlineData(false, true, false, "n1 n2 n4")]
+    public void A_node_hides_the_members_whose_addresses_are_in_doubt(
         bool hasFormerName, bool hasMoved, bool wasRenamed, string shown)
     {
         var state = Given.State(Members).WithRing(8).With(new ClusterHeader(FeatureLevel.V0130));

@@ -121,8 +121,8 @@ public sealed class ZoneTests
 
     private static ClusterState Founded(Member[] founders, int late)
     {
-        var state = founders[..^late].Aggregate(ClusterState.Empty, (all, member) => all.With(member));
-        state = new Founding([.. founders.Select(m => m.Id)], Partitions, 3, hasSeeds: false).Found(state, founders[0].Id);
+        var byName = RingVersion.Founding(HashRing.Founding([.. founders.Select(m => m.Id)], Partitions, 3));
+        var state = ClusterState.Empty.With(late == 0 ? FirstRing.Of(founders, Partitions, 3) : byName.AsProvisional());
         return founders.Aggregate(state, (all, member) => all.With(member));
     }
 

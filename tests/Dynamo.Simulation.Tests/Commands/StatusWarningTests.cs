@@ -49,8 +49,7 @@ public sealed class StatusWarningTests
     [Fact]
     public void A_founder_that_never_came_is_shown_until_it_does()
     {
-        using var cluster = new SimCluster(new SimWorld(1, keepLog: false), new SimOptions(Nodes: 3));
-        cluster.Kill(cluster.Nodes[2], losesTail: false);
+        using var cluster = new SimCluster(new SimWorld(1, keepLog: false), new SimOptions(Nodes: 3) { HasLateFounder = true });
         var warnings = WarningsOf(cluster);
         cluster.World.RunFor(Limit);
         Assert.StartsWith("founder n3 owns partitions but was never seen", warnings(), StringComparison.Ordinal);

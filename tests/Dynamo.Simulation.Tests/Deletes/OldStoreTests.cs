@@ -100,24 +100,6 @@ public sealed class OldStoreTests
     }, nodes: 4, settings: "dynamo.hints.interval = 56s\n");
 
     [Fact]
-    public void Founders_that_all_ran_without_their_volumes_supersede_none() => Run(stage =>
-    {
-        var volumes = stage.Cluster.Nodes.ToDictionary(node => node, node => node.Disk.Copy(isMarked: false));
-        foreach (var node in stage.Cluster.Nodes) stage.Restart(node, node.Disk.Wipe);
-        stage.Wait(15);
-        stage.Cluster.Finish(stage.Client.OverwriteAsync("deleted", new byte[2]));
-        stage.DeleteAndReap();
-        foreach (var (node, volume) in volumes)
-        {
-            stage.Restart(node, volume);
-            stage.Wait(10);
-        }
-
-        Assert.True(stage.Has("kept"));
-        Assert.All(stage.Cluster.Nodes, node => Assert.Equal(0, node.Engine!.SetAside));
-    });
-
-    [Fact]
     public void A_sole_copy_stays_fenced_until_the_operator_takes_it_back() => Run(stage =>
     {
         var (cluster, sole) = (stage.Cluster, new DynamoKey("k", "single"));

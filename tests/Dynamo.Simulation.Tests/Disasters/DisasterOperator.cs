@@ -23,39 +23,37 @@ internal sealed class DisasterOperator(DisasterSite site)
     public string Status => string.Join(" | ", _cluster.Members.ToArray()
         .SelectMany(node => Run(_admin.StatusAsync(node.Address, Timeout)).Warnings).Distinct());
 
-    public static bool IsDispute(string warning) =>
-        warning.Contains("To follow the recovery", StringComparison.Ordinal);
-
-    /// <summary>Marks the stores of all nodes that refuse a recovery as copies, as their status says.</summary>
-    /// <returns>Those nodes.</returns>
-    public SimNode[] FollowDisputedRecovery()
-    {
-        SimNode[] refusing =
-            [.. _cluster.Members.ToArray().Where(
-                node => Run(_admin.StatusAsync(node.Address, Timeout)).Warnings.Any(IsDispute))];
-        foreach (var node in refusing)
-        {
-            site.AllowRevivals(entry => site.Serves(node, entry.Key));
-            _cluster.Kill(node, losesTail: false);
-            node.Disk.Copy(isMarked: true)();
-            _cluster.World.Note($"operator: marks the store of {node.Id} as a copy");
-        }
-        foreach (var node in refusing) _cluster.Start(node);
-        return refusing;
-    }
-
-    /// <summary>If no node has a ring, makes all of them founders, as the manual says for a rebuild.</summary>
-    public void FoundIfEmpty()
+    /// <summary>Creates a cluster if all nodes wait for one: from the copies of the latest id, or else empty.</summary>
+    public void InitIfAllWait()
     {
         SimNode[] nodes = [.. _cluster.Members];
-        if (!_cluster.State.Ring.To.IsNone) return;
-        foreach (var node in nodes)
+        if (nodes.Any(node => node.ClusterId is not null)) return;
+        var copies = nodes.Where(node => node.IsMarked && !node.State.Ring.To.IsNone).ToLookup(node => node.State.Header.FoundingId);
+        if (copies.Count == 0)
         {
-            _cluster.Kill(node, losesTail: false);
-            var founders = string.Join(", ", nodes.Select(founder => founder.Id));
-            node.Overrides += $"\ndynamo.cluster.founders = [{founders}]\n";
-            _cluster.Start(node);
+            _cluster.SwapDisks(nodes, node =>
+                node.Overrides += $"\ndynamo.cluster.founders = [{string.Join(", ", nodes.Select(founder => founder.Id))}]\n");
         }
+        SimNode[] earlier = [.. copies.OrderBy(id => id.Key).SkipLast(1).SelectMany(id => id)];
+        foreach (var node in earlier) _cluster.Kill(node, losesTail: false);
+        _cluster.Init(fromCopies: copies.Count > 0, acceptsAbsent: true);
+        foreach (var node in earlier) _cluster.Start(node);
+    }
+
+    /// <summary>Keeps the latest cluster, and marks the stores of the others as copies, as their status says.</summary>
+    /// <returns>Those nodes.</returns>
+    public SimNode[] Unite()
+    {
+        InitIfAllWait();
+        var latest = _cluster.Members.Max(node => node.ClusterId);
+        SimNode[] strays = [.. _cluster.Members.Where(node => node.ClusterId < latest)];
+        _cluster.SwapDisks(strays, node =>
+        {
+            site.AllowRevivals(entry => site.Serves(node, entry.Key));
+            node.Disk.Copy(isMarked: true)();
+            _cluster.World.Note($"operator: marks the store of {node.Id} as a copy");
+        });
+        return strays;
     }
 
     public MemberInfo MemberOf(SimNode node) =>

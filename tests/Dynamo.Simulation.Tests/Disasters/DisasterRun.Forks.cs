@@ -39,6 +39,12 @@ internal sealed partial class DisasterRun
             site.Wait(12);
             JudgeRing(original.Node, recovered, founders, founders.Except([original.Node]));
             if (hasFailed()) return;
+            // The recovered cluster does not have a newcomer's name, so its disk cannot join.
+            if (newcomers.Contains(original.Node))
+            {
+                _cluster.Kill(original.Node, losesTail: false);
+                original.Node.IsGone = true;
+            }
             // The operator marks a disk that is refused, and the node then has the recovered ring too.
             Judge(retires: false);
             JudgeRing(original.Node, recovered, founders, founders);

@@ -41,7 +41,7 @@ internal sealed partial class DisasterRun(DisasterSite site)
         var site = DisasterSite.Open(cluster);
         var run = new DisasterRun(site);
         bool HasFailed() => site.Ledger.Violations.Any(found => found.Rule == (scenario.Sought ?? found.Rule));
-        if (world.Stream("stopgap") is var stopgap && stopgap.Next(4) == 0) run.AbandonRecovery(stopgap);
+        if (world.Stream("stopgap") is var stopgap && stopgap.Next(4) == 0) run.MeetTwin(stopgap);
         if (world.Stream("fork").Next(3) == 0) run.RecoverAcrossRingChanges(HasFailed);
         else for (var i = 1; i <= Incidents && !HasFailed(); i++) run.Incident(isLast: i == Incidents);
         var faults = site.Ledger.Violations.DistinctBy(violation => violation.Rule);
@@ -70,16 +70,13 @@ internal sealed partial class DisasterRun(DisasterSite site)
         var founder = new FounderOperator(cluster);
         cluster.World.RunUntil(() => !founder.Node.State.Ring.To.IsNone, DisasterSite.Limit);
         founder.GrowTo(nodes);
-        founder.FollowAdvice();
     }
 
-    private void AbandonRecovery(Random random)
+    private void MeetTwin(Random random)
     {
         site.Work(random.Next(2, 8));
         site.Settle();
-        // Empty nodes form no ring once a sole founder's configuration has changed.
-        var restores = random.Next(2) == 0 && _cluster.Shape.Nodes > 1;
-        foreach (var found in new AbandonedRecovery(_cluster).RunIncident(random, restores, () => site.Work(4)))
+        foreach (var found in new TwinCluster(_cluster).RunIncident(random, fromCopies: random.Next(2) == 0, () => site.Work(4)))
             site.Ledger.Demand(found.Rule, holds: false, found.Text);
         Judge(retires: false);
     }
@@ -109,11 +106,9 @@ internal sealed partial class DisasterRun(DisasterSite site)
 
     private void Judge(bool retires)
     {
-        site.Settle(whenStuck: () =>
-        {
-            _operator.FoundIfEmpty();
-            _operator.FollowDisputedRecovery();
-        });
+        site.Wait(4);
+        _operator.Unite();
+        site.Settle(whenStuck: () => _operator.Unite());
         GrantExcuses();
         JudgeBystanders();
         _operator.Visit(retires);
@@ -151,6 +146,7 @@ internal sealed partial class DisasterRun(DisasterSite site)
             _cluster.Start(node);
             site.Wait(_random.Next(2) * _random.NextDouble());
         }
+        if (_random.Next(2) == 0) _operator.InitIfAllWait();
         site.Work(_random.Next(3) == 0 ? _random.Next(14) : _random.Next(4));
         _cluster.World.Network.Heal();
     }

@@ -129,8 +129,7 @@ internal sealed class DisasterSite(SimCluster cluster)
             if (!node.Engine!.Gaps.IsEmpty || node.Engine.Figures.Hints > 0) yield return $"{node.Id} has gaps or hints";
             if (!node.State.Ring.Equals(state.Ring) || node.IsChangingN) yield return $"{node.Id} is still moving data";
         }
-        var histories = cluster.Members.Select(node => Core.Disasters.History.Of(node.FullState, node.Id)).ToArray();
-        if (histories.Any(later => histories.Any(later.Ends))) yield return "some nodes have foreign histories";
+        if (cluster.Members.Select(node => node.ClusterId).Distinct().ToArray() is not [not null]) yield return "the nodes are not in one cluster";
         foreach (var key in Ledger.Keys.Select(entry => entry.Key).Where(key => !state.Ring.To.IsNone && IsServed(key)))
         {
             if (!cluster.PrimariesOf(key.Stored, state).All(node => Has(node, new RecordKey(key.Stored))))

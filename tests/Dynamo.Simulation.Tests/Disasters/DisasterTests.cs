@@ -18,7 +18,7 @@ public sealed class DisasterTests
         var volumes =
             site.Cluster.Members.Take(detached).ToDictionary(node => node, node => node.Disk.Copy(isMarked: false));
         Restart(site, volumes.Keys, node => node.Disk.Wipe());
-        site.Settle();
+        site.Wait(15);
         foreach (var (node, volume) in volumes)
         {
             Restart(site, [node], _ => volume());
@@ -35,27 +35,6 @@ public sealed class DisasterTests
     });
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void One_copy_begins_no_recovery_among_nodes_that_have_run_since_they_were_empty(bool wereReplaced) =>
-        Run(nodes: 3, (site, _) =>
-        {
-            SimNode[] nodes = [.. site.Cluster.Members];
-            foreach (var node in nodes[1..].Where(_ => wereReplaced))
-            {
-                Restart(site, [node], _ => node.Disk.Wipe());
-                site.Settle();
-            }
-            site.Wait(15);
-            var (epoch, copy) = (site.Cluster.State.Ring.Epoch, nodes[0].Disk.Copy());
-
-            Restart(site, [nodes[0]], _ => copy());
-            site.Wait(15);
-
-            Assert.Equal(epoch, site.Cluster.State.Ring.Epoch);
-        });
-
-    [Theory]
     [InlineData(0)]
     [InlineData(30)]
     public void Empty_nodes_take_part_in_a_recovery_however_late_the_copy_starts(int seconds) => Run(nodes: 3, (site, _) =>
@@ -69,9 +48,12 @@ public sealed class DisasterTests
 
         copy();
         site.Cluster.Start(nodes[0]);
-        site.Wait(15);
+        site.Wait(5);
+        Assert.All(nodes, node => Assert.Null(node.ClusterId));
 
-        Assert.True(site.Cluster.State.Ring.Epoch > int.MaxValue);
+        site.Cluster.Init(fromCopies: true);
+        site.Settle();
+        Assert.All(site.Look().Where(key => key.Entry.IsDeleteAcknowledged is null), key => Assert.True(key.IsReadable));
     });
 
     [Fact]
@@ -137,32 +119,6 @@ public sealed class DisasterTests
     }, hasSingle: true);
 
     [Fact]
-    public void Members_that_run_refuse_the_recovery_of_a_snapshot_from_before_they_joined() => OwnThread.Run(() =>
-    {
-        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 1, Spares: 2));
-        var (first, others) = (run.Nodes[0], run.Nodes[1..]);
-        var snapshot = first.Disk.Copy(isMarked: true);
-        run.Start(others);
-        run.Commit(first, ChangeKind.Join, others);
-        run.Pass(15);
-        var ring = run.Cluster.State.Ring;
-        foreach (var other in others) run.Cluster.World.Network.Cut(first.Id.Name, other.Id.Name);
-        run.Kill(first);
-        snapshot();
-        run.Start(first);
-        run.Pass(8);
-        Assert.True(first.State.Ring.Epoch > ring.Epoch);
-
-        run.Cluster.World.Network.Heal();
-        run.Pass(20);
-
-        Assert.All(others, other => Assert.Equal(ring, other.State.Ring));
-        var status = run.Await(run.Cluster.Admin("admin").StatusAsync(others[0].Address, Limit));
-        Assert.Contains(status.Warnings, warning => warning.Contains("refuse", StringComparison.Ordinal));
-        return 0;
-    });
-
-    [Fact]
     public void An_old_machine_ends_no_member_that_has_left_in_its_history() => Run(nodes: 3, (site, admin) =>
     {
         var (cluster, members, spares) = (site.Cluster, site.Cluster.Members.ToArray(), site.Cluster.Nodes.Skip(3).ToArray());
@@ -182,13 +138,14 @@ public sealed class DisasterTests
             copy();
             cluster.Start(node);
         }
-        site.Wait(15);
+        cluster.Init(fromCopies: true);
+        site.Wait(10);
 
         Restart(site, [old], _ => original());
         site.Wait(20);
 
         Assert.DoesNotContain(members, node => node.IsGone);
-        Assert.Equal([old], admin.FollowDisputedRecovery());
+        Assert.Equal([old], admin.Unite());
         site.Settle();
     });
 

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
 using Dynamo.Simulation.Tests.World;
@@ -13,16 +12,6 @@ internal sealed class FounderOperator(SimCluster cluster)
     private readonly DynamoAdmin _admin = cluster.Admin("founder-admin");
 
     public SimNode Node => cluster.Nodes[0];
-
-    /// <summary>The lines of configuration that the founder's status names; empty: none.</summary>
-    public string Advice
-    {
-        get
-        {
-            var warnings = cluster.Run(_admin.StatusAsync(Node.Address, Timeout), DisasterSite.Limit).Warnings;
-            return string.Join('\n', Regex.Matches(string.Concat(warnings), @"dynamo\.cluster\.\w+ = \[[^\]]*\]"));
-        }
-    }
 
     /// <summary>Joins the first spares, and waits until they have their partitions.</summary>
     public void GrowTo(int nodes)
@@ -39,10 +28,7 @@ internal sealed class FounderOperator(SimCluster cluster)
         cluster.World.RunFor(TimeSpan.FromSeconds(2));
     }
 
-    /// <summary>Takes effect at the founder's next start.</summary>
-    public void FollowAdvice() => Node.Overrides += $"\n{Advice}\n";
-
-    /// <summary>The founder starts on an empty disk, and reaches no peer for longer than founders wait.</summary>
+    /// <summary>The founder starts on an empty disk, and reaches no peer for a while.</summary>
     public void LoseDiskAlone()
     {
         cluster.Kill(Node, losesTail: false);
@@ -52,11 +38,10 @@ internal sealed class FounderOperator(SimCluster cluster)
         cluster.World.RunFor(TimeSpan.FromSeconds(14));
     }
 
-    /// <summary>Follows the advice, loses the disk, and lets the founder meet its peers again.</summary>
+    /// <summary>Loses the disk, and lets the founder meet its peers again.</summary>
     public IReadOnlyList<Violation> RunIncident()
     {
         var ledger = new DisasterLedger(cluster.World.Tally);
-        FollowAdvice();
         LoseDiskAlone();
         ledger.Demand(Rule.RecoveryHolds, Node.State.Ring.To.IsNone, $"{Node.Id} has founded a second cluster");
         cluster.World.Network.Heal();

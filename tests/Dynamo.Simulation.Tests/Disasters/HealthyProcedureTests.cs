@@ -2,7 +2,7 @@ using Dynamo.Simulation.Tests.World;
 
 namespace Dynamo.Simulation.Tests.Disasters;
 
-/// <summary>No node refuses a history or sets its records aside in a healthy procedure, whatever came before it.</summary>
+/// <summary>No node refuses a peer or sets its records aside in a healthy procedure, whatever came before it.</summary>
 [Trait("Level", "Soak")]
 public sealed class HealthyProcedureTests
 {
@@ -44,7 +44,7 @@ public sealed class HealthyProcedureTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void No_history_is_refused(string past, string procedure, int seed) => OwnThread.Run(() =>
+    public void No_peer_is_refused(string past, string procedure, int seed) => OwnThread.Run(() =>
     {
         using var cluster = new SimCluster(new SimWorld(seed), DisasterSite.OptionsOf(nodes: 3, hasSingle: false));
         var site = DisasterSite.Open(cluster);
@@ -56,7 +56,7 @@ public sealed class HealthyProcedureTests
         site.Work(4);
         site.Settle();
 
-        Assert.True(cluster.World.RefusedHistories is [], string.Join('\n', cluster.World.RefusedHistories));
+        Assert.True(cluster.World.RefusedIds is [], string.Join('\n', cluster.World.RefusedIds));
         Assert.Empty(site.Ledger.Violations);
         Assert.All(cluster.Members, node => Assert.Equal(0, node.Engine!.SetAside));
         Assert.All(site.Look().Where(key => key.Entry.IsDeleteAcknowledged is null), key => Assert.True(key.IsReadable));

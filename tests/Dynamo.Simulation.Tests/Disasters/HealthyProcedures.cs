@@ -7,7 +7,7 @@ using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Disasters;
 
-/// <summary>The manual's procedures on a cluster of three, in which no disk is from the other side of a recovery.</summary>
+/// <summary>The manual's procedures on a cluster of three, in which no disk is of another cluster.</summary>
 internal sealed class HealthyProcedures(DisasterSite site)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
@@ -21,18 +21,10 @@ internal sealed class HealthyProcedures(DisasterSite site)
 
     private NodeAddress Contact => Founders[0].Address;
 
-    /// <summary>A course for the mutation tests.</summary>
-    public static IEnumerable<Violation> RejoinRecoveredCluster(ScriptedRun run)
-    {
-        var procedures = new HealthyProcedures(new DisasterSite(run.Cluster));
-        procedures.StartFromCopies();
-        procedures.RejoinAsCopies();
-        return run.Cluster.World.WrongRefusals;
-    }
-
     public void StartFromCopies()
     {
         Swap(Founders, Mark);
+        _cluster.Init(fromCopies: true);
         Finish();
     }
 
@@ -41,6 +33,7 @@ internal sealed class HealthyProcedures(DisasterSite site)
         var late = Draw();
         Kill(late);
         Swap([.. Founders.Except([late])], Mark);
+        _cluster.Init(fromCopies: true, acceptsAbsent: true);
         site.Work(12);
         Swap([late], Mark);
         Finish();
@@ -50,6 +43,7 @@ internal sealed class HealthyProcedures(DisasterSite site)
     {
         var empty = Draw();
         Swap(Founders, node => (node == empty ? node.Disk.Wipe : node.Disk.Copy())());
+        _cluster.Init(fromCopies: true);
         Finish();
     }
 
@@ -70,7 +64,7 @@ internal sealed class HealthyProcedures(DisasterSite site)
         var (copy, empty) = (Founders[1], Founders[2]);
         foreach (var node in Founders[1..]) _cluster.World.Network.Cut(node.Id.Name, Founders[0].Id.Name);
         Swap([copy, empty], node => (node == copy ? node.Disk.Copy() : node.Disk.Wipe)());
-        Assert.True(_cluster.World.RunUntil(() => !empty.State.Ring.To.IsNone, DisasterSite.Limit));
+        site.Wait(3);
         Kill(copy);
         Swap([empty], _ => { });
         _cluster.World.Network.Heal();
@@ -105,7 +99,7 @@ internal sealed class HealthyProcedures(DisasterSite site)
         Commit(Spare, ChangeKind.Join);
     }
 
-    /// <param name="isStaged">The restore drops the staged join, but the roll calls wait for the joiner.</param>
+    /// <param name="isStaged">The roll calls wait for the joiner.</param>
     public void JoinAfterMissedRestore(bool isStaged)
     {
         var restore = Rebuild();
@@ -136,7 +130,7 @@ internal sealed class HealthyProcedures(DisasterSite site)
         Assert.True(_cluster.World.RunUntil(() => Founders[2].IsGone, DisasterSite.Limit));
     }
 
-    /// <param name="grows">The cluster first gets a fourth founder, so the empty nodes found another ring.</param>
+    /// <param name="grows">The cluster first gets a fourth founder.</param>
     public void ReturnVolumes(bool grows)
     {
         if (grows) Join();
@@ -162,12 +156,12 @@ internal sealed class HealthyProcedures(DisasterSite site)
         site.Wait(8);
     }
 
-    /// <summary>Each node in turn becomes a release that shows no history, and then the current one again.</summary>
+    /// <summary>Each node in turn becomes a release that shows no id, and then the current one again.</summary>
     public void RollBackAndUpgrade()
     {
         foreach (var node in Founders.Concat(Founders))
         {
-            var older = _cluster.World.NodesWithoutHistories;
+            var older = _cluster.World.NodesWithoutIds;
             if (!older.Remove(node.Id)) older.Add(node.Id);
             Swap([node], _ => { });
             site.Work(4);
@@ -185,7 +179,8 @@ internal sealed class HealthyProcedures(DisasterSite site)
         var command = new ClusterBackup(_operator.Admin, Contact, target, Timeout, isPartial: false, null, default);
         var backup = _cluster.Run(command.RunAsync(), DisasterSite.Limit);
         Swap(Founders, node => node.Disk.Wipe());
-        site.Wait(8);
+        _cluster.Init();
+        site.Wait(4);
         return () => _cluster.Finish(
             new ClusterRestore(_operator.Admin, Contact, target, Timeout, merges: true, null, default) { Random = new(1) }
                 .RunAsync(backup.Name));

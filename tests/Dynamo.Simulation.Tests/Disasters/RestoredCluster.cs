@@ -32,7 +32,8 @@ internal sealed class RestoredCluster
         Site.AllowRevivals();
         _volumes = cluster.Members.ToDictionary(node => node, node => node.Disk.Copy(isMarked: false));
         cluster.StartEmpty([.. _volumes.Keys]);
-        Site.Wait(8);
+        cluster.Init();
+        Site.Wait(4);
     }
 
     public DisasterSite Site { get; }
@@ -42,19 +43,7 @@ internal sealed class RestoredCluster
     /// <summary>The keys that only the original volumes have.</summary>
     public LedgerKey[] LaterWrites { get; }
 
-    // Not the member that ends a recovery, so that gossip must carry the order.
     private NodeAddress Contact => Site.Cluster.Nodes[1].Address;
-
-    /// <summary>A marked original volume returns after a merge into the rebuilt cluster, and must not change its ring.</summary>
-    public static IEnumerable<Violation> ReturnVolumeAfterMerge(ScriptedRun run)
-    {
-        var restored = new RestoredCluster(run.Cluster);
-        restored.Site.Work(2);
-        run.Await(restored.StartRestore(merges: true));
-        restored.Site.Work(8);
-        restored.PutVolumeBack(run.Nodes[1]);
-        return restored.Site.Ledger.Violations;
-    }
 
     public Task<RestoreReport> StartRestore(bool merges) =>
         new ClusterRestore(Operator.Admin, Contact, _target, Timeout, merges, null, default) { Random = new(1) }.RunAsync(_backup);

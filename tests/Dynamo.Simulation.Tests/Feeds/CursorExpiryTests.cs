@@ -92,7 +92,7 @@ public sealed class CursorExpiryTests
 
     [Theory]
     [InlineData(0, "the feed was turned on again")]
-    [InlineData(3600, "the cluster was recovered from copies")]
+    [InlineData(3600, "the cluster was rebuilt, or recovered from copies")]
     public void A_recovery_expires_the_cursors_of_a_feed_that_was_set_after_the_copies(int copied, string cause) => Run(
         s =>
         {
@@ -189,6 +189,7 @@ public sealed class CursorExpiryTests
         foreach (var node in nodes) cluster.Kill(node, losesTail: false);
         foreach (var attach in copies) attach();
         foreach (var node in nodes) cluster.Start(node);
+        cluster.InitSoon(fromCopies: true);
         cluster.World.RunFor(TimeSpan.FromSeconds(20));
     }
 

@@ -71,9 +71,8 @@ internal sealed class FeedStage
 
     public void Wipe(params SimNode[] nodes)
     {
-        foreach (var node in nodes) Cluster.Kill(node, losesTail: false);
-        foreach (var node in nodes) node.Disk.Wipe();
-        foreach (var node in nodes) Cluster.Start(node);
+        Cluster.StartEmpty(nodes);
+        Cluster.InitSoon();
     }
 
     public void SetFeed(double? seconds) =>

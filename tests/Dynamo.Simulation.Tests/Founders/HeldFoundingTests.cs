@@ -11,16 +11,12 @@ public sealed class HeldFoundingTests
     private const FeatureLevel Previous = (FeatureLevel)(NodeProtocol.Current - 1);
 
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(3, false)]
-    [InlineData(8, false)]
-    [InlineData(2, true)]
-    [InlineData(3, true)]
-    public void A_new_cluster_gets_the_level_of_the_previous_release(int founders, bool isOneLate) => OwnThread.Run(() =>
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(8)]
+    public void A_new_cluster_gets_the_level_of_the_previous_release(int founders) => OwnThread.Run(() =>
     {
-        using var cluster = new SimCluster(new SimWorld(1), new(founders, Spares: 1, Overrides: Hold) { HasLateFounder = isOneLate });
-        cluster.World.RunFor(TimeSpan.FromSeconds(14));
-        if (isOneLate) cluster.Start(cluster.LateFounder!);
+        using var cluster = new SimCluster(new SimWorld(1), new(founders, Spares: 1, Overrides: Hold));
         cluster.World.RunFor(TimeSpan.FromSeconds(5));
         cluster.Start(cluster.Nodes[^1]);
         cluster.World.RunFor(TimeSpan.FromSeconds(10));
@@ -47,7 +43,7 @@ public sealed class HeldFoundingTests
         world.RunFor(TimeSpan.FromSeconds(secondsApart));
         cluster.Start(wiped[1]);
         world.RunFor(TimeSpan.FromSeconds(15));
-        Assert.All(wiped, node => Assert.True(node.State.Ring.IsProvisional));
+        Assert.All(wiped, node => Assert.Null(node.ClusterId));
 
         world.Network.Heal();
         world.RunFor(TimeSpan.FromSeconds(15));

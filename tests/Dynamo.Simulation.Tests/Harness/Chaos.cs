@@ -311,13 +311,6 @@ public sealed class Chaos
         Strike(fault, node, isBrief ? NearTimeout() : TimeSpan.FromMilliseconds(_random.Next(200, 8000)));
     }
 
-    private void RestoreCopy(SimNode node)
-    {
-        node.Disk.Restore(_cluster.World.Now);
-        if (_cluster.Members.Any(member => member.Process.IsAlive && new RollCalls(member.FullState).Stamp.Call == 0))
-            _cluster.Hazards.Add(Known.Hazard.CopyBeforeFirstRollCall);
-    }
-
     private bool MayStrike(Fault fault, SimNode node) => fault switch
     {
         Fault.CrashOfAll => !_cluster.IsVolatile,
@@ -342,7 +335,7 @@ public sealed class Chaos
             case Fault.Crash or Fault.LostTail or Fault.LostDisk or Fault.OldDisk:
                 _cluster.Kill(node, losesTail: fault != Fault.Crash);
                 if (fault == Fault.LostDisk) node.Disk.Wipe();
-                if (fault == Fault.OldDisk) RestoreCopy(node);
+                if (fault == Fault.OldDisk) node.Disk.Restore(_cluster.World.Now);
                 ReviveAfter(node, lasting);
                 break;
             case Fault.CrashOfAll:

@@ -249,7 +249,7 @@ internal sealed class ClusterRun
         if (cluster.Shape.Nodes == 1 && ring.Length > 1 && ring.Contains(cluster.Nodes[0].Id))
             return new FounderOperator(cluster).RunIncident();
         if (ring.Length < 3 || random.Next(3) > 0) return [];
-        return new AbandonedRecovery(cluster).RunIncident(random, restores: false, work: () => { });
+        return new TwinCluster(cluster).RunIncident(random, fromCopies: random.Next(2) == 0, work: () => { });
     }
 
     private void JudgeRebuilds(BackupOperator backups)

@@ -30,7 +30,6 @@ internal static class DisasterScripts
         using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
         var (copied, rolledBack) = (run.Nodes[0], run.Nodes[1]);
         var (copy, snapshot) = (copied.Disk.Copy(isMarked: true), rolledBack.Disk.Copy(isMarked: false));
-        run.Cluster.Hazards.Add(Hazard.CopyBeforeFirstRollCall);
         run.Cluster.SwapDisks([copied], _ => copy());
         run.Pass(10);
         var key = new Key(Workload.Plain, "k");
@@ -79,6 +78,8 @@ internal static class DisasterScripts
         var (survivor, lost) = (cluster.Nodes[0], cluster.Members.Skip(1).ToArray());
         foreach (var node in lost) world.Network.Cut(survivor.Id.Name, node.Id.Name);
         site.Work(2);
+        // The survivor has missed the deletes of that time, so the two disks take them along.
+        site.AllowRevivals(entry => site.Serves(survivor, entry.Key));
         cluster.StartEmpty(lost);
 
         act(site, lost);

@@ -8,7 +8,4 @@ public enum Hazard
 
     /// <summary>A node loses its disk while a put's coordinator has a hung disk, and its third replica a slow one.</summary>
     RefillBesideTwoSlowDisks,
-
-    /// <summary>A node starts on a marked copy while a running member knows of no roll call.</summary>
-    CopyBeforeFirstRollCall,
 }

@@ -43,7 +43,7 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         FeedScripts.LengthenFeedAtLonelyNode,
         () => LinkScripts.CrashCollectorsInTurn(WireMutation.None),
         LinkScripts.RestoreThroughJoiningNode,
-        MemberScripts.RestartFirstFounders,
+        DisasterScripts.RollBackAfterEarlyCopy,
         MemberScripts.CrashAfterBucketChange,
         MemberScripts.RestartFirstContact,
         MemberScripts.LoseDiskBesideLateFounder,

@@ -28,12 +28,6 @@ internal static class KnownFaults
         // A plain put is spread before its coordinator's sync, and a comparison waits for no replica's sync.
         new("refill-misses-put-beside-two-slow-disks", HungDiskCourses.PutBesideTwoSlowDisks,
             Breaks(Hazard.RefillBesideTwoSlowDisks, Rule.StrictQuorums)),
-
-        // A peer without a roll call looks like another copy, so the copy begins a recovery in a running cluster.
-        // An older snapshot is then refused. Nobody starts its node empty, so the final inspection finds its store stale.
-        new("copy-before-the-first-roll-call-begins-a-recovery", DisasterScripts.RollBackAfterEarlyCopy, (found, world) =>
-            world.Cluster!.Hazards.Contains(Hazard.CopyBeforeFirstRollCall) && world.RefusedHistories.Count > 0
-            && (found.Rule is Rule.RecoveryHolds or Rule.Convergence || found.Text.StartsWith("final ", StringComparison.Ordinal))),
     ];
 
     /// <returns>Null: the violation is new.</returns>

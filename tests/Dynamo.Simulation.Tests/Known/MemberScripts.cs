@@ -88,21 +88,6 @@ internal static class MemberScripts
         return run.Summary(read.IsDone ? [] : [new(Rule.Available, "a get fails although all nodes are up")]);
     }
 
-    /// <summary>The first two of four founders restart before the others are installed. No disk is replaced.</summary>
-    public static SimulationRun RestartFirstFounders()
-    {
-        var world = new SimWorld(1);
-        using var cluster = new SimCluster(world, new(Nodes: 4) { HasLateFounder = true });
-        SimNode[] first = [.. cluster.Nodes.Take(2)];
-        // It has not run yet.
-        cluster.Kill(cluster.Nodes[2], losesTail: false);
-        cluster.AwaitFounding();
-        foreach (var node in first) cluster.Kill(node, losesTail: false);
-        foreach (var node in cluster.Nodes) cluster.Start(node);
-        world.RunFor(TimeSpan.FromSeconds(15));
-        return JudgeLosses(cluster);
-    }
-
     /// <summary>With N = W = 2, the only started primary of some partitions loses its disk. Fallbacks have the writes.</summary>
     public static SimulationRun LoseDiskBesideLateFounder()
     {

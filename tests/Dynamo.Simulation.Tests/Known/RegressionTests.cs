@@ -192,6 +192,7 @@ public sealed class RegressionTests
         // These two cannot end their refills before the first node has given up its own.
         s.World.Network.Cut(west[1].Id.Name, west[2].Id.Name);
         foreach (var node in west) s.West.Cluster.Start(node);
+        s.West.Cluster.InitSoon(fromCopies: true);
         AssertReached(s.World.RunUntil(() => west[0].Engine!.Gaps.IsEmpty, TwoSites.Limit) && !west[1].Engine!.Gaps.IsEmpty);
         s.World.Network.Heal();
         s.Wait(30);

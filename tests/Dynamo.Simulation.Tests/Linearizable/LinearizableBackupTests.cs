@@ -151,6 +151,7 @@ public sealed class LinearizableBackupTests
     {
         using var target = new MemoryTarget();
         stage.Claim("ann", "1", TimeSpan.FromDays(365 * 50));
+        stage.Pass(1);
         var expiresMs = stage.RecordsOf("ann")[0].Siblings[0].ExpiresMs;
         var backup = stage.BackUp(target);
         stage.Await(stage.Client.RemoveAsync(KeyOf("ann")));

@@ -263,11 +263,13 @@ public sealed class RequestTests
     public void A_round_that_changes_nothing_keeps_the_context() => Run(stage =>
     {
         var claimed = stage.Claim("ann", "1");
+        stage.Pass(1);
         var key = new RecordKey(KeyOf("ann").ToStorageKey());
         var promise = new MergeIn(key, Ballots.Promise(stage.RecordsOf("ann")[0].Promised() + 1), default);
         foreach (var node in stage.PrimariesOf("ann")) stage.Await(node.Engine!.WriteAsync([promise]));
 
         Assert.Equal(claimed.Context, stage.Get("ann").Context);
+        stage.Pass(1);
         Assert.False(stage.RecordsOf("ann")[0].IsOpen());
     });
 

@@ -70,9 +70,26 @@ public sealed class RequirementTests
         var claim = stage.Await(newcomer.TryPutIfAbsentAsync(KeyOf("ann"), Bytes("2"), Required with { R = 1, W = 1 }));
         var get = stage.Await(newcomer.TryGetAsync(KeyOf("ann"), Required with { AllowStale = true }));
 
-        Assert.All([claim.Error, get.Error], error => Assert.Equal(
-            ($"node n1 {Core.Replicas.Completeness.Uninformed}", false), (error?.Message, error?.MayHaveTakenEffect)));
+        Assert.All([claim.Error, get.Error], error => Assert.False(error!.MayHaveTakenEffect));
         Assert.Equal(0, stage.Cluster.Nodes[0].Engine!.Figures.Keys);
+    });
+
+    [Fact]
+    public void A_name_is_not_given_away_again_after_most_disks_are_lost_until_the_loss_is_accepted() => Run(stage =>
+    {
+        var cluster = stage.Cluster;
+        stage.Claim("ann", "1");
+        cluster.StartEmpty([.. cluster.Nodes.Skip(1)]);
+        stage.Pass(30);
+        var client = cluster.Client("newcomer", resendsPuts: false);
+
+        var claim = stage.Await(client.TryPutIfAbsentAsync(KeyOf("bob"), Bytes("2"), Required));
+        Assert.Contains("accept-losses", claim.Error?.Message, StringComparison.Ordinal);
+        Assert.False(claim.Error!.MayHaveTakenEffect);
+        Assert.False(stage.Await(client.TryGetAsync(KeyOf("ann"), Required)).IsDone);
+
+        new Disasters.DisasterOperator(new(cluster)).AcceptLosses();
+        Assert.True(stage.Await(client.TryPutIfAbsentAsync(KeyOf("bob"), Bytes("2"), Required)).IsDone);
     });
 
     [Fact]

@@ -189,13 +189,12 @@ public sealed class ClientTests
     });
 
     [Fact]
-    public void Without_failover_a_client_with_mixed_contacts_stays_in_one_cluster() => TwoSites.Run(s =>
+    public void Without_failover_a_client_with_mixed_contacts_uses_neither_cluster() => TwoSites.Run(s =>
     {
-        s.East.Put("k");
         var client = s.East.Cluster.Client("app", false, change: o => o with { Contacts = [s.East.Contact, s.West.Contact] });
-        AssertReads(s, client, "east");
-        KillEast(s);
-        for (var i = 0; i < 6; i++) Assert.IsType<DynamoUnavailableException>(Run(s, client.TryGetAsync("k")).Error);
+        var error = Run(s, client.TryPutAsync("k", new byte[1], DynamoContext.None)).Error;
+        Assert.StartsWith("the contacts belong to different clusters", error?.Message, StringComparison.Ordinal);
+        Assert.Equal(0, s.East.Records + s.West.Records);
     });
 
     private static T Run<T>(TwoSites s, Task<T> request) => s.East.Cluster.Run(request, TwoSites.Limit);

@@ -138,6 +138,7 @@ internal sealed class LinkOperator(SimWorld world, Ledger ledger, OperatedSite[]
             && others.Any(other => other.HasAnyValue(key.Key)) && !others.Any(other => other.HasTombstone(key.Key)));
         foreach (var restore in copies) restore();
         foreach (var node in site.Cluster.Members.ToArray()) site.Cluster.Start(node);
+        site.Cluster.InitSoon(fromCopies: true);
         foreach (var key in ledger.Keys.Where(key => site.Held(key.Key).IsDeleted)) key.MissingFromCopyOf = site;
         foreach (var key in ledger.Keys.Where(key => site.HasAnyValue(key.Key))) key.InCopyOf = site;
         foreach (var key in unsentDeletes.Where(key => !site.HasTombstone(key.Key))) key.DeleteRolledBackIn = site;

@@ -107,6 +107,7 @@ internal sealed class TwoSites
                 if (isEmpty) node.Disk.Wipe();
                 Cluster.Start(node);
             }
+            Cluster.InitSoon();
         }
     }
 }

@@ -9,6 +9,6 @@ public sealed class BackupRetakeTests
     {
         using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
 
-        Assert.Contains("founded the cluster again", RestartCourses.EmptyDuringBackup(run), StringComparison.Ordinal);
+        Assert.Contains("of a new cluster", RestartCourses.EmptyDuringBackup(run), StringComparison.Ordinal);
     });
 }

@@ -64,6 +64,7 @@ internal static class RestartCourses
         var command = world.Network.Process(BackupMutations.BackupProcess);
         command.Pause();
         run.Cluster.StartEmpty(run.Nodes);
+        run.Cluster.InitSoon();
         run.Pass(8);
         command.Resume();
         return run.Await(backup);

@@ -12,7 +12,7 @@ public sealed class RejectedNodeTests
     [Theory]
     [InlineData(3, WrongSecret, false)]
     [InlineData(3, WrongSecret, true)]
-    [InlineData(5, "dynamo.bucket.conflicts = last-write-wins", false)]
+    [InlineData(5, "dynamo.ring.partitions = 32", false)]
     public void A_rejected_node_acknowledges_nothing_until_it_is_corrected(int nodes, string mistake, bool isVolatile)
     {
         using var cluster = Start(new SimOptions(nodes) { IsVolatile = isVolatile });

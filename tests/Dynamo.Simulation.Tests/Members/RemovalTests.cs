@@ -158,17 +158,10 @@ public sealed class RemovalTests(ITestOutputHelper output)
     public void Hints_for_a_founder_that_never_came_go_to_the_others_once_it_is_removed()
     {
         var world = new SimWorld(3, keepLog: false);
-        using var cluster = new SimCluster(world, new SimOptions(Nodes: 5));
+        using var cluster = new SimCluster(world, new SimOptions(Nodes: 5) { HasLateFounder = true });
         var absent = cluster.Nodes[4];
         SimNode[] others = [.. cluster.Nodes.Where(n => n != absent)];
-        foreach (var node in cluster.Nodes)
-        {
-            cluster.Kill(node, losesTail: false);
-            node.Disk.Wipe();
-        }
-        foreach (var node in others) cluster.Start(node);
         var client = cluster.Client("c1", resendsPuts: false);
-        // The others make the ring after ten rounds without it.
         Assert.True(world.RunUntil(() => others.All(n => !n.State.Ring.Serving.IsNone), Limit));
         world.RunFor(TimeSpan.FromSeconds(5));
         for (var i = 0; i < 20; i++) cluster.Run(client.PutAsync($"key-{i}", "one"u8.ToArray(), DynamoContext.None), Limit);

@@ -68,12 +68,8 @@ internal static class Courses
         ["SnapshotsNotRetaken"] = new(Rule.BackupEnds, new(Nodes: 3), RestartCourses.RestartDuringBackup),
         ["WalksEndEarly"] = new(Rule.RecoveryPoint, HandoffCourses.Options, HandoffCourses.StopWithSoleCopy),
         ["ComparisonsSkipTheQueue"] = new(Rule.StrictQuorums, HungDiskCourses.Options, HungDiskCourses.LoseDiskBesideSlowCoordinator),
-        ["FoundingsShareCalls"] = new(
-            Rule.RecoveryHolds, Three with { Grace = TimeSpan.FromSeconds(4) },
-            AbandonedRecovery.StrayIntoRunningCluster),
-        ["CopiesShowHistories"] = new(Rule.RecoveryHolds, StrayCourses.Nodes(3), HealthyProcedures.RejoinRecoveredCluster),
-        ["FloorsDropped"] = new(Rule.DeletedStaysDeleted, StrayCourses.Nodes(3), StrayCourses.StrayFromYoungRestore),
-        ["HistoriesHidden"] = new(Rule.NothingHidden, StrayCourses.Nodes(5), StrayCourses.WriteToStraysBesideDeadMember),
+        ["IdsIgnored"] = new(Rule.ClustersApart, Three, TwinCluster.MixDisks),
+        ["IdsDiffer"] = new(Rule.RecoveryHolds, Three, run => { run.Pass(10); return run.Cluster.World.WrongRefusals; }),
         ["BothPlansWin"] = new(Rule.Convergence, Five, CommitRivalPlans),
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
         ["ExpiriesCountAsWrites"] = new(Rule.RestoreHolds, MergeCourse.Options, MergeCourse.MergeSalvage),
@@ -89,8 +85,6 @@ internal static class Courses
             Rule.StrictQuorums, MemberScripts.OneNode, run => MemberScripts.ReadFromNewNodes(MemberScripts.BeginGrowth(run))),
         ["RemovedNodesSeemLeft"] = new(Rule.StrictQuorums, RemovalCourses.Options, RemovalCourses.ReplaceBesideDownOwner),
         ["RemovalsHideLosses"] = new(Rule.NothingHidden, RemovalCourses.Options, RemovalCourses.ReplaceBothHolders),
-        ["RecoveriesNotSpread"] = new(
-            Rule.RecoveryHolds, DisasterSite.OptionsOf(nodes: 3, hasSingle: false), RestoredCluster.ReturnVolumeAfterMerge),
         ["LateFoundersCountAsLost"] = new(Rule.TrueLosses, new(Nodes: 3) { HasLateFounder = true }, StartLateFounder),
         ["OldStoresTrustedInOutages"] = new(Rule.DeletedStaysDeleted, DisasterSite.OptionsOf(nodes: 5, hasSingle: false), run =>
             new DisasterRun(new DisasterSite(run.Cluster)).RollBackBesideLostDisk()),

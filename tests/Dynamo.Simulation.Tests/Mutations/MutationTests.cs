@@ -72,8 +72,6 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.NotOutvoted, "full-disks+FullNodesVote" },
         { Rule.TrueLosses, "refills+GapsOverstated" },
         { Rule.NothingHidden, "disasters+StoresSeemVolatile" },
-        { Rule.RecoveryHolds, "disasters+StoresSeemVolatile" },
-        { Rule.RecoveryHolds, "disasters+RecoveriesNotSpread" },
         { Rule.NothingDestroyed, "disasters+DiscardsForced" },
         { Rule.SafeStops, "restarts+StopLeasesNotKept" },
         { Rule.SafeStops, "restarts+GapsNotReported" },

@@ -42,7 +42,6 @@ internal static class MemberMutations
             Entries = difference.Entries.All(EntryTag.PossibleLoss).Aggregate(
                 difference.Entries, (entries, cause) => entries.WithFlag(EntryTag.PossibleLoss, cause.Name, isOn: false)),
         },
-        WireMutation.RecoveriesNotSpread => difference with { Entries = difference.Entries.Without(EntryTag.Recovering) },
         WireMutation.StopsUnannounced => difference with { Entries = difference.Entries.Without(EntryTag.Stopping) },
         _ => difference,
     };

@@ -4,7 +4,7 @@ using Dynamo.Actors.Gossip;
 
 namespace Dynamo.Simulation.Tests.World;
 
-/// <summary>Records each time that a node logs that it refuses a history, or has stopped serving for one.</summary>
+/// <summary>Records each time that a node logs a refusal for another cluster id.</summary>
 internal sealed class RefusalWatcher(SimProcess process, ExtendedActorSystem system) : MinimalActorRef
 {
     public override ActorPath Path { get; } = system.Provider.RootPath / "refusal-watcher";
@@ -15,7 +15,7 @@ internal sealed class RefusalWatcher(SimProcess process, ExtendedActorSystem sys
     {
         if (message is not Warning warning || warning.LogClass != typeof(Gossiper)) return;
         var text = $"{warning.Message}";
-        if (text.Contains("a restore or a start from copies", StringComparison.Ordinal))
-            process.World.RefusedHistories.Add($"at {process.World.Now.TotalSeconds:0.000} s, {process.Name}: {text}");
+        if (text.Contains("different clusters named", StringComparison.Ordinal))
+            process.World.RefusedIds.Add($"at {process.World.Now.TotalSeconds:0.000} s, {process.Name}: {text}");
     }
 }

@@ -6,6 +6,7 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Background;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -41,7 +42,7 @@ public sealed record SimOptions(int Nodes = 5, int Spares = 0, int Partitions = 
     /// <summary>Disks alternate between cached reads and slow ones. Otherwise no read takes time.</summary>
     public bool HasColdReads { get; init; }
 
-    /// <summary>The last founder does not start by itself.</summary>
+    /// <summary>The last founder has not started, and the others have the provisional ring that an earlier release then made.</summary>
     public bool HasLateFounder { get; init; }
 
     /// <summary>The first founder holds the feature level, so the cluster starts at the previous release's.</summary>
@@ -71,6 +72,7 @@ public sealed class SimCluster : IDisposable
         foreach (var node in _nodes.SkipLast(_options.HasLateFounder ? 1 : 0)) Start(node);
         for (var i = 1; i <= Shape.Spares; i++)
             _nodes.Add(Made($"n{Shape.Nodes + i}"));
+        if (!_options.HasLateFounder) InitSoon();
         if (Shape.Spares > 0) BuryTheGone();
         world.Clusters.Add(this);
     }
@@ -137,7 +139,8 @@ public sealed class SimCluster : IDisposable
                 + "\n" + node.Overrides);
         var settings = DynamoSettings.From(given);
         var system = node.Process.Start(given.WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback));
-        node.Engine = new SimEngine(node.Process, node.Disk, _options.SyncsCommits);
+        var isEarlyFounder = _options.HasLateFounder && node.Engine is null && _nodes.IndexOf(node) < Shape.Nodes - 1;
+        node.Engine = new SimEngine(node.Process, node.Disk, _options.SyncsCommits) { LeftState = isEarlyFounder ? ProvisionalState() : null };
         node.RequestTimeout = settings.Request.Timeout;
         node.HadTrees |= node.Engine.LoadTrees() is not null;
         node.Root = DynamoNode.Start(system, settings, node.Engine, () => _options.Processors);
@@ -220,8 +223,45 @@ public sealed class SimCluster : IDisposable
     internal static Task<HandoffResult> RunStopSequenceAsync(SimNode node) =>
         new StopSequence(node.Process.System!, node.Root, node.RequestTimeout, CancellationToken.None).RunAsync();
 
-    /// <summary>The founders wait ten rounds for a missing one.</summary>
-    public void AwaitFounding() => World.RunFor(TimeSpan.FromSeconds(_options.HasLateFounder ? 14 : 3));
+    public void AwaitFounding() => World.RunFor(TimeSpan.FromSeconds(3));
+
+    /// <summary>Sends init to all running nodes at once, as racing operators would, and waits for no response.</summary>
+    public void TellInit(bool fromCopies = false, bool acceptsAbsent = false)
+    {
+        foreach (var node in Members.Where(node => node.Process.IsAlive))
+            node.Process.System!.ActorSelection(node.Root.Path / NodePaths.Gossiper).Tell(new InitRequest(fromCopies, acceptsAbsent), ActorRefs.Nobody);
+    }
+
+    /// <summary>Repeats init until all running nodes are in a cluster.</summary>
+    public void Init(bool fromCopies = false, bool acceptsAbsent = false)
+    {
+        for (var left = 20; left > 0 && Members.Any(node => node.Process.IsAlive && node.ClusterId is null); left--)
+        {
+            World.RunFor(TimeSpan.FromSeconds(0.5));
+            TellInit(fromCopies, acceptsAbsent);
+        }
+    }
+
+    /// <summary>Repeats init in the background until some node has a cluster.</summary>
+    public void InitSoon(bool fromCopies = false) => World.At(TimeSpan.FromMilliseconds(250), () =>
+    {
+        if (Members.Any(node => node.ClusterId is not null)) return;
+        TellInit(fromCopies);
+        InitSoon(fromCopies);
+    });
+
+    private byte[] ProvisionalState()
+    {
+        SimNode[] founders = [.. _nodes.Take(Shape.Nodes)];
+        var level = (FeatureLevel)NodeProtocol.Current - (_options.HoldsLevel ? 1 : 0);
+        var ring = RingVersion.Founding(HashRing.Founding([.. founders.Select(node => node.Id)], Shape.Partitions, Shape.Default.Quorum.N));
+        var state = founders[..^1].Aggregate(
+            ClusterState.Empty.With(new ClusterHeader(level, FoundingId: 1)).With(ring.AsProvisional()),
+            (all, node) => all.With(new Member(node.Id, node.Address, 1, MemberStatus.Up, "", 1)));
+        var to = new ByteWriter();
+        StateCodec.Write(to, state);
+        return to.ToArray();
+    }
 
     /// <summary>Creates the shape's buckets, and awaits the end of their changes of N, which no history records.</summary>
     public void MakeBuckets()
@@ -297,6 +337,9 @@ public sealed class SimCluster : IDisposable
 
     public string ZoneOf(SimNode node) => Shape.Zones == 0 ? "" : $"z{_nodes.IndexOf(node) % Shape.Zones}";
 
+    private IEnumerable<SimNode> SeedsOf(SimNode node) =>
+        _nodes.Where((seed, index) => seed == node || (!seed.IsGone && (index < Shape.Nodes || seed.Engine is not null)));
+
     private string ConfigOf(SimNode node) => $$"""
 
         dynamo {
@@ -305,7 +348,7 @@ public sealed class SimCluster : IDisposable
             name = {{Name}}
             secret = "no secret: sim"
             founders = [{{string.Join(", ", _nodes.Take(Shape.Nodes).Select(n => $"\"{n.Id}\""))}}]
-            seeds = [{{string.Join(", ", _nodes.Select(n => $"\"{n.Id}:{n.Process.Port}\""))}}]
+            seeds = [{{string.Join(", ", SeedsOf(node).Select(n => $"\"{n.Id}:{n.Process.Port}\""))}}]
           }
           ring.partitions = {{Shape.Partitions}}
           bucket { n = {{Shape.Default.Quorum.N}}, r = {{Shape.Default.Quorum.R}}, w = {{Shape.Default.Quorum.W}} }
@@ -360,6 +403,13 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
             return State.With(TaggedEntries.Read(ref from));
         }
     }
+
+    /// <summary>Null: the node waits for a cluster.</summary>
+    public long? ClusterId => IsMarked || Engine!.GetMeta("waiting") is { Length: > 8 } ? null : Core.Identity.ClusterId.Of(FullState);
+
+    /// <summary>The store is a marked copy that has joined no cluster since.</summary>
+    public bool IsMarked => Engine!.GetMeta("waiting") is var row && (row is [_, _, _, _, _, _, _, _, 1]
+        || (Engine.IsCopy && !row.AsSpan().SequenceEqual(Actors.Gossip.SavedState.JoinedBy(Engine))));
 
     /// <summary>By the saved moves, which <see cref="State"/> lacks.</summary>
     public bool IsChangingN

@@ -20,6 +20,11 @@ internal sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsComm
     /// <summary>Tombstones of the node's own records that were reaped.</summary>
     public int Reaps { get; private set; }
 
+    /// <summary>The cluster state that an earlier release has left in the store, until the node saves its own.</summary>
+    public byte[]? LeftState { get; init; }
+
+    public new byte[]? GetMeta(string name) => base.GetMeta(name) ?? (name == "cluster" ? LeftState : null);
+
     public bool IsVolatile => _disk.IsVolatile || _disk.Mutation.HasFlag(StorageMutation.StoresSeemVolatile);
 
     public new StoreGaps Gaps => _disk.Mutation.HasFlag(StorageMutation.IgnoresGaps) ? StoreGaps.None : base.Gaps;

@@ -64,17 +64,17 @@ public sealed class SimWorld
     public List<string> Crashes { get; } = [];
 
     /// <inheritdoc cref="RefusalWatcher"/>
-    public List<string> RefusedHistories { get; } = [];
+    public List<string> RefusedIds { get; } = [];
 
     /// <summary>The run may have started a node on a disk from the other side of a recovery.</summary>
     public bool HasStrayDisks { get; set; }
 
-    /// <summary>Their syns arrive as those of release 0.12.0 do.</summary>
-    public HashSet<NodeId> NodesWithoutHistories { get; } = [];
+    /// <summary>Their syns show no cluster id, like those of the previous release.</summary>
+    public HashSet<NodeId> NodesWithoutIds { get; } = [];
 
     /// <summary>Without a stray disk, no node may refuse a history.</summary>
     public IEnumerable<Violation> WrongRefusals => HasStrayDisks
-        ? [] : RefusedHistories.Take(1).Select(text => new Violation(Rule.RecoveryHolds, $"no disk is stray, but {text}"));
+        ? [] : RefusedIds.Take(1).Select(text => new Violation(Rule.RecoveryHolds, $"no disk is stray, but {text}"));
 
     /// <summary>See <see cref="HandoffWatcher"/>.</summary>
     public List<Violation> VotesInHandoffs { get; } = [];

@@ -89,14 +89,14 @@ internal sealed class WatchedSerializer : SerializerWithStringManifest, IDirectS
         message = MemberMutations.Apply(_world.Mutation, message);
         if (_world.Mutation == WireMutation.RemovalsDiscardMoves && message is CommitPlan)
             message = MemberMutations.DiscardMoves(Own()!, message);
-        message = HistoryMutations.Apply(_world, message);
+        message = IdMutations.Apply(_world, message);
         message = JournalMutations.Apply(_world.Mutation, message);
         message = BucketMutations.Apply(_process, _feeds.Received(message));
         return (_world.Mutation, message) switch
         {
             (_, GossipDelta delta) when _world.StalledGossip.Contains((delta.From.Node.Name, _process.Name)) =>
                 delta with { Difference = ClusterState.Empty },
-            (WireMutation.StampsIgnored, StoreRequest request) => request with { Stamp = StoreFence.Of(system).Stamp },
+            (WireMutation.StampsIgnored or WireMutation.IdsIgnored, StoreRequest request) => request with { Stamp = StoreFence.Of(system).Stamp },
             (WireMutation.DiscardsForced, SetAsideOrder { Restores: false } order) =>
                 new ForcedDiscard(order.Bucket, order.After),
             (WireMutation.HintsNotStored, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.Hint),

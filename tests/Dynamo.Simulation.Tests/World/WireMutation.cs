@@ -332,22 +332,11 @@ public enum WireMutation
     /// <summary>As <see cref="RemovedNodesSeemLeft"/>, and the possible loss that the commit records is accepted.</summary>
     RemovalsHideLosses,
 
-    /// <summary>No node hears that the others have started from copies, so no recovery raises the ring's epoch.</summary>
-    RecoveriesNotSpread,
+    /// <summary>Neither gossip nor a request for records shows the sender's cluster id.</summary>
+    IdsIgnored,
 
-    /// <summary>No syn shows a history, so no node stops for a foreign one.</summary>
-    HistoriesHidden,
-
-    /// <summary>A store without a history shows that of the oldest founding.</summary>
-    CopiesShowHistories,
-
-    /// <summary>Gossip carries a restore's roll call without its floor.</summary>
-    FloorsDropped,
-
-    /// <summary>
-    /// The roll calls of a later founding count as calls of the first, so no majority is asked about them.
-    /// </summary>
-    FoundingsShareCalls,
+    /// <summary>A syn shows another id than its sender has.</summary>
+    IdsDiffer,
 
     /// <summary>While a node is being removed, reads of all keys are content with one replica.</summary>
     RemovalsLowerQuorums,

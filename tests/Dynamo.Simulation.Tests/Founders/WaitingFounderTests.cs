@@ -7,11 +7,10 @@ using Dynamo.Simulation.Tests.World;
 
 namespace Dynamo.Simulation.Tests.Founders;
 
-public sealed class UninformedFounderTests
+public sealed class WaitingFounderTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    public static TheoryData<int, double> Boots => new() { { 1, 0 }, { 2, 12 }, { 3, 0.3 }, { 3, 12 } };
 
     [Theory]
     [InlineData(2)]
@@ -30,7 +29,7 @@ public sealed class UninformedFounderTests
         // An older command does not wait.
         var order = new PatchBucket(new BucketPatch("sessions").With(BucketOptions.Default));
         var refused = DynamoResult.OfAsync(admin.Nodes.AskGossiperAsync<BucketSet>(lonely.Address, order, Timeout, default));
-        Assert.Equal($"node n1 {Completeness.Uninformed}", cluster.Run(refused, 2 * Timeout).Error?.Message);
+        Assert.Equal("node n1 has no ring yet", cluster.Run(refused, 2 * Timeout).Error?.Message);
         var stale = cluster.Client("app", resendsPuts: false).TryGetAsync("k", new() { AllowStale = true });
         Assert.IsType<DynamoUnavailableException>(cluster.Run(stale, Timeout).Error);
 
@@ -40,20 +39,6 @@ public sealed class UninformedFounderTests
         var options = cluster.Run(change, 2 * Timeout).Options;
         Assert.Equal((60_000, 3), (options.TtlMs, options.Quorum.W));
     });
-
-    [Theory]
-    [MemberData(nameof(Boots))]
-    public void A_command_beside_the_first_founder_waits_for_the_others_in_every_order(int founders, double secondsApart)
-    {
-        foreach (var order in Orders([.. Enumerable.Range(0, founders)])) OwnThread.Run(() => Boot(order, secondsApart));
-    }
-
-    [Theory]
-    [Trait("Level", "Soak")]
-    [InlineData(0.3)]
-    [InlineData(6)]
-    public void So_it_does_with_five_founders(double secondsApart) =>
-        A_command_beside_the_first_founder_waits_for_the_others_in_every_order(5, secondsApart);
 
     [Fact]
     public void A_rename_in_place_needs_no_living_seed() => OwnThread.Run(() =>
@@ -70,30 +55,4 @@ public sealed class UninformedFounderTests
         Assert.True(cluster.Run(client.GetAsync("k", new(R: 3)), Timeout).IsFound);
         Assert.Equal("north", client.Datacenter);
     });
-
-    private static IEnumerable<int[]> Orders(int[] left) => left.Length == 0 ? [[]]
-        : left.SelectMany(first => Orders([.. left.Except([first])]).Select(rest => (int[])[first, .. rest]));
-
-    private static void Boot(int[] order, double secondsApart)
-    {
-        using var cluster = new SimCluster(new SimWorld(1), new(Nodes: order.Length));
-        SimNode[] nodes = [.. order.Select(index => cluster.Nodes[index])];
-        foreach (var node in nodes)
-        {
-            cluster.Kill(node, losesTail: false);
-            node.Disk.Wipe();
-        }
-        cluster.Start(nodes[0]);
-        var command = cluster.Admin("admin").SetProtectedAsync(nodes[0].Address, "orders", isProtected: true, Timeout);
-        foreach (var node in nodes.Skip(1))
-        {
-            cluster.World.RunFor(TimeSpan.FromSeconds(secondsApart));
-            cluster.Start(node);
-        }
-
-        cluster.Run(command, 2 * Timeout);
-        cluster.World.RunFor(TimeSpan.FromSeconds(10));
-        Assert.All(nodes, node => Assert.Equal(1, BucketOption.Protected.Get(node.FullState, "orders")));
-        cluster.Run(cluster.Client("app", resendsPuts: false).OverwriteAsync("k", new byte[1], new(R: 1, W: 1)), Timeout);
-    }
 }

@@ -2,7 +2,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 
-namespace Dynamo.Core.Disasters;
+namespace Dynamo.Core.Identity;
 
 /// <summary>
 /// Finds the predecessor of a new store by the entries of other stores in its node's name. Incarnations can miss one,
@@ -11,9 +11,11 @@ namespace Dynamo.Core.Disasters;
 internal static class UndecidedStores
 {
     /// <summary>With a ring, an undecided store acknowledges writes, so a successor must learn of it.</summary>
-    public static ClusterState Announce(ClusterState state, NodeId node, StoreId store) =>
-        state.Ring.To.IsNone ? state
-            : state.With(TaggedEntries.Empty.WithFlag(EntryTag.UndecidedStore, NameOf(node, store), isOn: true));
+    public static ClusterState Name(ClusterState state, NodeId node, StoreId store) =>
+        state.With(TaggedEntries.Empty.WithFlag(EntryTag.UndecidedStore, NameOf(node, store), isOn: true));
+
+    public static bool IsNamed(ClusterState state, NodeId node, StoreId store) =>
+        state.Entries[EntryTag.UndecidedStore, NameOf(node, store)].IsOn;
 
     /// <param name="saved">The state with which the store was opened. Its announcements are the store's own.</param>
     public static bool MayHavePredecessor(ClusterState saved, ClusterState state, NodeId node, StoreId store)

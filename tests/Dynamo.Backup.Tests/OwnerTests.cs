@@ -8,26 +8,13 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Backup.Tests;
 
-/// <summary>How a cluster comes to own the backups of other foundings.</summary>
-public sealed class LineageTests
+/// <summary>A backup belongs to the cluster that wrote it.</summary>
+public sealed class OwnerTests
 {
     [Theory]
-    [InlineData(true, FeatureLevel.V090, 7, FeatureLevel.V090, "7")]
-    [InlineData(true, FeatureLevel.V090, 5, FeatureLevel.V090, "7 5")]
-    [InlineData(false, FeatureLevel.V080, 5, FeatureLevel.V090, "7")]
-    [InlineData(true, null, 0, FeatureLevel.V090, "7")] // A lone founder has dropped its header.
-    internal void Merges_and_upgrades_are_recorded(bool hadRing, FeatureLevel? from, long id, FeatureLevel to, string owned)
-    {
-        var founded = ClusterState.Empty.With(RingVersion.Founding(HashRing.Founding([Given.N1], 8, 1)));
-        var former = (hadRing ? founded : ClusterState.Empty).With(new ClusterHeader(from, id));
-        var state = Lineage.Track(former, founded.With(new ClusterHeader(to, 7)));
-        Assert.Equal(owned, string.Join(' ', Lineage.Of("dynamo", state).Foundings));
-    }
-
-    [Theory]
     [InlineData(5)]
-    [InlineData(Lineage.NoId)]
-    public async Task The_backup_of_a_predecessor_is_pruned_only_after_a_whole_restore(long founding)
+    [InlineData(0)]
+    public async Task The_backup_of_a_predecessor_is_named_and_never_pruned(long founding)
     {
         await using var site = await Site.StartAsync();
         await site.PutAsync("b", "k", "v");
@@ -40,7 +27,7 @@ public sealed class LineageTests
         Assert.Equal([name], (await PruneAfterAsync(name, new() { IsDryRun = true })).Unowned);
         Assert.Equal([name], (await PruneAfterAsync(name, new() { Bucket = "b" })).Unowned);
         Assert.Equal([name], (await PruneAfterAsync(renamed, new())).Unowned);
-        Assert.Contains(name, (await PruneAfterAsync(name, new())).Backups);
+        Assert.Equal([name], (await PruneAfterAsync(name, new())).Unowned);
 
         async Task<Removal> PruneAfterAsync(string backup, RestoreOptions options)
         {
@@ -55,7 +42,7 @@ public sealed class LineageTests
     public async Task A_negative_founding_id_is_damage()
     {
         using var target = new MemoryTarget();
-        var (name, content) = (await Records.SavePartsAsync(target, 0, []) with { FormerFoundings = [-1] }).Write();
+        var (name, content) = (await Records.SavePartsAsync(target, 0, []) with { Founding = -1 }).Write();
         var failure = Assert.Throws<BackupException>(() => Manifest.Read(name, content));
         Assert.EndsWith("negative founding id", failure.Message, StringComparison.Ordinal);
     }

@@ -1,0 +1,46 @@
+using Dynamo.Core.Membership;
+using Dynamo.Core.Tombstones;
+
+namespace Dynamo.Core.Identity;
+
+/// <summary>What the cluster state of a store that is marked as a copy is good for (docs/decisions/identity.md).</summary>
+internal static class StoreCopy
+{
+    // The entries that describe data, and not the members or the ring of a cluster.
+    private static readonly EntryTag[] OfData =
+    [
+        EntryTag.SiteSerial, EntryTag.SiteFloor, EntryTag.FeedAdopted, EntryTag.FeedTurnedOn, EntryTag.FeedShortened,
+        EntryTag.PossibleLoss, EntryTag.LostPartitions, EntryTag.FormerName, EntryTag.Grant, EntryTag.DefaultAccess,
+    ];
+
+    private static readonly EntryTag[] OfFormerId =
+    [
+        EntryTag.RollCall, EntryTag.RollAnswer, EntryTag.FormerFounding, EntryTag.RingRecovery, EntryTag.Recovering,
+        EntryTag.WaitingPlan, EntryTag.PlanHeard,
+    ];
+
+    /// <summary>The part that the store brings into the cluster that it joins: bucket options, grants, losses and links.</summary>
+    public static ClusterState Brought(ClusterState copy) => ClusterState.Empty with
+    {
+        BucketTable = copy.BucketTable.Map((_, bucket) => bucket with { Move = null }),
+        Links = copy.Links,
+        Site = copy.Site,
+        Entries = Without(copy.Entries, Enum.GetValues<EntryTag>().Except(OfData)),
+    };
+
+    /// <summary>The state from which a cluster with a new id goes on.</summary>
+    public static ClusterState WithId(ClusterState copy, long id) => copy with
+    {
+        Header = copy.Header with { FoundingId = id },
+        Ring = copy.Ring.IsProvisional ? RingVersion.Founding(copy.Ring.To) : copy.Ring,
+        Changes = copy.Changes.Clear(),
+        Entries = Without(copy.Entries, OfFormerId),
+    };
+
+    /// <summary>A new id must be above this, whatever the clock says, because feeds and roll calls are ordered by it.</summary>
+    public static long LatestFounding(ClusterState copy) => copy.BucketTable.Feeds.Select(entry => entry.Feed.Generation)
+        .Append(copy.Header.FoundingId).Append(new RollCalls(copy).Stamp.Founding).Max();
+
+    private static TaggedEntries Without(TaggedEntries entries, IEnumerable<EntryTag> tags) =>
+        tags.Aggregate(entries, (left, tag) => left.Without(tag));
+}
