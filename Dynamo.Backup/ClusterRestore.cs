@@ -147,7 +147,7 @@ public sealed class ClusterRestore(
         {
             await audit.StartAsync(cluster, destinations);
             var grants = new GrantRestore(new(admin.Nodes, contact, timeout, cancellation), new(target), cancellation);
-            if (options.Bucket is null) warnings.AddRange(await grants.RunAsync(name, backup, steps));
+            if (options.Bucket is null) warnings.AddRange(await grants.RunAsync(name, backup, cluster.State, steps));
             var owners = cluster.State.Present.Where(member => member.Status != MemberStatus.Joining);
             await setup.ApplyAsync([.. owners.Select(member => member.Id).Except(contents.Down)], steps);
             await linearizable.ApplyAsync(steps);

@@ -2,6 +2,7 @@ using Dynamo.Backup.Format;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Access;
+using Dynamo.Core.Membership;
 
 namespace Dynamo.Backup;
 
@@ -10,11 +11,11 @@ internal sealed class GrantRestore(GrantKeeper keeper, BackupCatalog catalog, Ca
 {
     /// <returns>Warnings.</returns>
     /// <exception cref="BackupException">The cluster refuses the grants, so it would serve the data to everyone.</exception>
-    public async Task<IReadOnlyList<string>> RunAsync(string name, Manifest backup, CommandSteps steps)
+    public async Task<IReadOnlyList<string>> RunAsync(string name, Manifest backup, ClusterState cluster, CommandSteps steps)
     {
-        if (backup is { Grants: null, DeniesByDefault: false }) return [];
-        List<string> warnings =
-            ["the backup has grants, and knows no revocation after the last backup: review 'dynamo admin grants'"];
+        if (backup.Grants is null && backup.DeniesByDefault == GrantEntries.DeniesByDefault(cluster.Entries)) return [];
+        List<string> warnings = backup.Grants is null ? []
+            : ["the backup has grants, and knows no revocation after the last backup: review 'dynamo admin grants'"];
         var grants = backup.Grants ?? [];
         // A rebuilt cluster has lost its revocations, but later backups have them.
         foreach (var later in (await catalog.NamesWithDoubtsAsync(cancellation)).SkipWhile(other => other != name).Skip(1))
@@ -30,7 +31,7 @@ internal sealed class GrantRestore(GrantKeeper keeper, BackupCatalog catalog, Ca
                 warnings.Add($"later revocations may be missing: {e.Message}");
             }
         }
-        var change = new GrantChange([.. grants], backup.DeniesByDefault ? true : null, IsRestore: true);
+        var change = new GrantChange([.. grants], backup.DeniesByDefault, IsRestore: true);
         try
         {
             warnings.AddRange((await keeper.ChangeAsync(_ => change)).Warnings);

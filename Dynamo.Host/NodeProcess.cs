@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Access;
 using Dynamo.Hosting;
 using Dynamo.Http;
 using Dynamo.Remoting;
@@ -34,7 +35,8 @@ internal static class NodeProcess
         var missed = StorageEngines.WhyStoreIsMissed(config.Settings.Storage);
         var loopback = await BindWarnings.OfLoopbackNameAsync(config.Akka);
         var rootless = tls?.Trust.Limited.Select(authorities => authorities.WhyRootless()) ?? [];
-        string?[] warnings = [.. config.Warnings, missed, loopback, usage, .. rootless];
+        var closed = config.Settings.Http.IsEnabled && config.Exposure.Http == HttpAudience.Nobody ? Exposure.OnlyHealth : null;
+        string?[] warnings = [.. config.Warnings, missed, loopback, closed, usage, .. rootless];
         foreach (var warning in warnings.OfType<string>())
             await Console.Error.WriteLineAsync($"dynamo-host: warning: {warning}");
         var summary = $"node {config.Settings.Node.Id} of cluster {config.Settings.Cluster.Name} at {config.Contact}";

@@ -1,7 +1,9 @@
 using Akka.Configuration;
+using Dynamo.Actors.Access;
 using Dynamo.Actors.Node;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Access;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Hosting.Hocon;
@@ -25,9 +27,7 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
         Akka.GetString(KnownHostKey(Akka), ""),
         Akka.GetInt(Akka.GetString(PublicPortKey, "0") is "" or "0" ? PortKey : PublicPortKey)).ToString();
 
-    /// <summary>Whoever reaches the node's port from another machine may do everything: no certificate is asked for.</summary>
-    internal bool IsOpenToOthers => HostReach.Of(Akka.GetString(HostKey, "")) != AddressReach.Loopback
-        && !(Akka.GetBoolean($"{Tcp}.enable-ssl", false) && Akka.GetBoolean($"{Tcp}.ssl.require-mutual-authentication", false));
+    internal Exposure Exposure => NodeExposure.Of(Akka, Settings);
 
     /// <summary>Lines that have no effect, or probably not the intended one.</summary>
     internal IReadOnlyList<string> Warnings { get; private init; } = [];
@@ -63,6 +63,7 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
             DemandReach(akka, settings);
             if (SocketTransport.IgnoredTlsSetting(akka) is { } ignored)
                 throw new SettingsException($"DotNetty ignores {ignored}: turn it off, or use the default transport");
+            DemandClosed(akka, settings);
             return new NodeConfig(settings, akka)
             {
                 Warnings =
@@ -120,6 +121,13 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
         var host = akka.GetString(key, "") is { Length: > 0 } given ? given : "0.0.0.0";
         if (HostReach.WhyNot(host, settings.Cluster.Seeds) is { } reason)
             throw new SettingsException($"{key} = '{akka.GetString(key, "")}' {reason}: set {PublicHostKey} (or hostname) to an address by which all nodes reach this one");
+    }
+
+    private static void DemandClosed(Config akka, DynamoSettings settings)
+    {
+        if (NodeExposure.LacksAuthorities(akka))
+            throw new SettingsException($"{Tcp}.ssl.authorities is not set: name a PEM file with the cluster's root CA");
+        if (NodeExposure.Of(akka, settings).WhyRefused is { } reason) throw new SettingsException(reason);
     }
 
     // The public hostname is the one that other nodes use, if there is one.

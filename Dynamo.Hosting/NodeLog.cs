@@ -18,7 +18,7 @@ internal static partial class NodeLog
     [LoggerMessage(4, LogLevel.Critical, "{Words}")]
     public static partial void HasFailed(this ILogger logger, string words);
 
-    [LoggerMessage(5, LogLevel.Warning, "{Key} = '{Host}': anyone who can reach the port can read, write and administer the cluster: use mutual TLS (docs/operate/security.md) or a private network")]
+    [LoggerMessage(5, LogLevel.Warning, "{Key} = '{Host}': anyone who can reach the port can read, write and administer the cluster (dynamo.network.trusted)")]
     public static partial void IsOpen(this ILogger logger, string key, string host);
 
     [LoggerMessage(6, LogLevel.Warning, "{Words}")]

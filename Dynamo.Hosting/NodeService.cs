@@ -50,7 +50,7 @@ internal sealed class NodeService(
         }
         _logger.IsUp(_config.Settings.Node.Id, _config.Settings.Cluster.Name, running.Address!.Value, running.Engine!);
         if (await BindWarnings.OfLoopbackNameAsync(_config.Akka) is { } loopback) _warnings.IsWarned(loopback);
-        else if (_config.IsOpenToOthers) _warnings.IsOpen(NodeConfig.HostKey, _config.Akka.GetString(NodeConfig.HostKey, ""));
+        else if (_config.Exposure.IsPortExposed) _warnings.IsOpen(NodeConfig.HostKey, _config.Akka.GetString(NodeConfig.HostKey, ""));
     }
 
     public async Task StopAsync(CancellationToken cancellationToken)

@@ -8,6 +8,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Access;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Http.Requests;
@@ -43,11 +44,12 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
             MaxInFlight = Math.Max(options.MaxInFlight, settings.Limits.InFlight),
             ProxyDispatcher = settings.Request.Coordinators > 1 ? NodeDispatchers.Requests : null,
         });
+        var exposure = NodeExposure.Of(system.Settings.Config, settings);
         try
         {
             _app = HttpApp.Build(
                 new NodeAccess(_client, DynamoAdmin.In(system), self, settings.Limits.Requests.MaxValueBytes, settings.Request.Timeout),
-                settings, system, loggers);
+                settings, exposure.Http, system, loggers);
             await _app.StartAsync(cancellationToken);
         }
         catch (Exception e) when (e is not OperationCanceledException)
@@ -56,9 +58,9 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
             throw new HttpStartException($"node {settings.Node.Id} could not start: {Reason(e)}", e);
         }
         running.Address = _app.Urls.First();
-        AccessControl.Of(system).ServesHttpWithoutTokens = settings.Http.Tokens.Length == 0;
-        var isOpen = settings.Http.Tokens.Length == 0 && HostReach.Of(settings.Http.Hostname) != AddressReach.Loopback;
-        if (isOpen) IsOpen(loggers.CreateLogger<HttpService>(), settings.Http.Hostname);
+        AccessControl.Of(system).ServesHttpWithoutTokens = exposure.Http == HttpAudience.Anyone;
+        if (exposure.Http == HttpAudience.Nobody) IsClosed(loggers.CreateLogger<HttpService>());
+        else if (exposure.IsHttpExposed) IsOpen(loggers.CreateLogger<HttpService>(), settings.Http.Hostname);
         if (AddressForOthers(new Uri(running.Address), self) is { } reachable) NodePaths.Of(system, self).Tell(new ServesHttp(reachable));
     }
 
@@ -122,6 +124,9 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
         return $"HTTP cannot listen at {hostname}:{port} (dynamo.http): {e.GetBaseException().Message.ReplaceLineEndings(" ")}";
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "dynamo.http.hostname = '{Host}' without dynamo.http.tokens: anyone who can reach it can read, write and administer the cluster (docs/operate/security.md)")]
+    [LoggerMessage(1, LogLevel.Warning, "dynamo.http.hostname = '{Host}' without dynamo.http.tokens: anyone who can reach it can read, write and administer the cluster (dynamo.network.trusted)")]
     private static partial void IsOpen(ILogger logger, string host);
+
+    [LoggerMessage(2, LogLevel.Warning, Exposure.OnlyHealth)]
+    private static partial void IsClosed(ILogger logger);
 }

@@ -14,7 +14,7 @@ internal static class AccessWarnings
     public static IEnumerable<string> Of(ActorSystem system, ClusterState? state, string site)
     {
         var access = AccessControl.Of(system);
-        if (access.Policy.IsOpen) yield break;
+        if (!access.Policy.IsChosen) yield break;
         if (WhyUnenforced(system.Settings.Config) is { } cause)
             yield return $"grants are not enforced for the .NET client and the CLI, because {cause}";
         if (access.ServesHttpWithoutTokens)
@@ -32,14 +32,9 @@ internal static class AccessWarnings
             .Concat(Of(system, state, site));
 
     /// <returns>Null: the transport knows the certificate and role of each client.</returns>
-    public static string? WhyUnenforced(Config config) =>
-        TransportCommands.IsStock(config) ? $"the stock transport identifies no caller ({Tcp}.transport-class)"
-        : !config.IsOn($"{Tcp}.enable-ssl") ? $"TLS is off ({Tcp}.enable-ssl)"
-        : !config.IsOn($"{Tcp}.ssl.require-mutual-authentication", usual: true) ? "ssl.require-mutual-authentication is off"
-        : !config.IsOn($"{Tcp}.ssl.use-roles") ? "ssl.use-roles is off"
-        : config.IsOn($"{Tcp}.ssl.suppress-validation") ? "ssl.suppress-validation is on"
+    public static string? WhyUnenforced(Config config) => NodeExposure.WhyPortIsOpen(config) ?? (
+        !config.IsOn($"{Tcp}.ssl.use-roles") ? "ssl.use-roles is off"
         : !TlsSettings.NamesCertificate(config.GetConfig($"{Tcp}.ssl")) ? "a certificate that is given in code has no roles"
-        : config.GetStringList($"{Tcp}.dial-only", []).Count == 0
-            ? "a client can take a node's address while dial-only is empty"
-        : null;
+        : config.GetStringList($"{Tcp}.dial-only", []).Count == 0 ? "a client can take a node's address while dial-only is empty"
+        : null);
 }

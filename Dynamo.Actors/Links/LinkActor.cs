@@ -88,6 +88,7 @@ internal sealed class LinkActor : BackgroundJob
             case LinkOrder or UnlinkOrder or GiveUpOrder or PatchBucket or MergeOrder:
                 OnOrder((IWireMessage)message);
                 break;
+            case EnforcementQuery: Respond(_orders.CompareDefaultAccessAsync); break;
             case ProofOrder order: Respond(() => DemandProofAsync(order)); break;
             default: base.OnReceive(message); break;
         }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Dynamo.Core.Access;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -38,9 +39,20 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
                 after = page.Buckets is [.., var last] ? last.Bucket : null;
             }
         }
-        return new(node.Name, node.Agreed, node.View.State, [.. inUse]);
+        return new(node.Name, node.Agreed.Add(GrantSlips.DefaultOf(node.View.State.Entries)), node.View.State, [.. inUse]);
 
         LinkException Silent(NodeId member) => new($"node {member} of {node.Name} does not respond");
+    }
+
+    /// <summary>Warns of each linked site that treats clients without a grant otherwise than this one.</summary>
+    public async Task<IWireMessage> CompareDefaultAccessAsync()
+    {
+        var own = node.View.State.Entries;
+        var peers = await Task.WhenAll(links.Values.Select(link =>
+            LinkNode.OrDefaultAsync(link.Channel.AskAsync<LinkProfile>(new LinkProbe()))));
+        var warnings = peers.OfType<LinkProfile>().Select(peer =>
+            GrantSlips.OfDefaults(node.Name, own, peer.Cluster.Name, peer.Cluster.Settings));
+        return new Enforcement(GrantEntries.HashOf(own), [.. warnings.OfType<string>()]);
     }
 
     // The host has its own entry first. If the response to the invitation is lost, the newcomer's heartbeats finish the link.

@@ -81,6 +81,10 @@ internal sealed record HttpSettings(bool IsEnabled, string Hostname, int Port, i
     public TimeSpan ShutdownDelay { get; init; }
 }
 
+/// <param name="IsTrusted">The node may serve other machines without authentication.</param>
+/// <param name="HttpHosts">Further names by which HTTP callers without tokens reach the node.</param>
+internal sealed record NetworkSettings(bool IsTrusted, ImmutableArray<string> HttpHosts);
+
 /// <param name="OtlpEndpoint">Null: metrics and traces are sent nowhere.</param>
 /// <param name="IsOtlpOverHttp">Protobuf over HTTP; otherwise gRPC.</param>
 internal sealed record TelemetrySettings(Uri? OtlpEndpoint, bool IsOtlpOverHttp, TimeSpan MetricsInterval);
@@ -119,6 +123,7 @@ public sealed partial record DynamoSettings
         Background = ReadBackground(all.Section("background"));
         Storage = storage with { Rename = FormerName.Read(cluster) };
         Http = ReadHttp(all.Section("http"), sizing);
+        Network = ReadNetwork(all.Section("network"));
         Telemetry = ReadTelemetry(all.Section("telemetry"));
         RandomSeed = all.Number("random-seed", 0, int.MaxValue);
         Links = LinkSettings.Read(all.Section("links"));
@@ -132,6 +137,8 @@ public sealed partial record DynamoSettings
     internal ClusterSettings Cluster { get; init; }
 
     internal int Partitions { get; init; }
+
+    internal NetworkSettings Network { get; init; }
 
     internal BucketOptions Bucket { get; init; }
 
@@ -353,6 +360,11 @@ public sealed partial record DynamoSettings
         CertificateKey = http.Section("certificate").Text("key"),
         ShutdownDelay = http.Duration("shutdown-delay", TimeSpan.Zero, 5 * Minute),
     };
+
+    private static NetworkSettings ReadNetwork(SettingsReader network) => new(
+        network.OneOf("trusted", ("on", true), ("off", false)),
+        [.. network.TextList("http-hosts").Select(host => Uri.CheckHostName(host) == UriHostNameType.Dns
+            ? host.TrimEnd('.') : throw network.Refused("http-hosts", "host names, without a scheme, a port or a wildcard"))]);
 
     private static TelemetrySettings ReadTelemetry(SettingsReader telemetry) => new(
         telemetry.Text("otlp-endpoint") is { Length: > 0 } given ? ReadUrl(telemetry, given) : null,

@@ -6,6 +6,8 @@ using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Security;
 using Dynamo.Cli.Shared;
+using Dynamo.Core.Access;
+using Dynamo.Remoting;
 
 namespace Dynamo.Cli.Commands;
 
@@ -123,6 +125,7 @@ internal static partial class CredentialsCommand
             var token = new TokenFile(folder).Add(
                 parsed.GetRequiredValue(role), parsed.GetRequiredValue(name), lastDay, parsed.GetValue(force));
             PrintToken(parsed, folder, token);
+            if (parsed.GetValue(role) == Role.Client) Note(parsed, GrantHint(Credentials.OfToken(parsed.GetRequiredValue(name))));
         });
     }
 
@@ -228,6 +231,7 @@ internal static partial class CredentialsCommand
         var settings = CredentialText.ClientSettings(
             PathOf(CredentialText.Pkcs12NameOf(holder)), PathOf(CredentialFolder.AuthorityName), PathOf(CredentialFolder.RevokedName),
             OperatingSystem.IsWindows());
+        if (holder.Role == Role.Client) Print(parsed, GrantHint(issuer.CredentialOf(holder)));
         parsed.InvocationConfiguration.Output.WriteLine(settings);
 
         string PathOf(string name) => Path.GetFullPath(folder.FileOf(holder, name).Path);
@@ -238,6 +242,9 @@ internal static partial class CredentialsCommand
         Print(parsed, token);
         Note(parsed, $"Keep the token: it cannot be shown again. {CopyHint(folder, folder.Tokens)}");
     }
+
+    private static string GrantHint(string credential) =>
+        $"A client needs a grant, such as: {new Grant(credential, AccessRight.Write, "BUCKET").Command}";
 
     private static string CopyHint(CredentialFolder folder, PrivateFile changed) => Directory.Exists(folder.Nodes)
         ? $"This takes effect when you copy the folders in {folder.Nodes} to their nodes."

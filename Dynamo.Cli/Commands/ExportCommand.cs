@@ -4,6 +4,7 @@ using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
+using Dynamo.Core.Access;
 
 namespace Dynamo.Cli.Commands;
 

@@ -5,6 +5,7 @@ using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Access;
 using Dynamo.Core.Membership;
 using Spectre.Console;
 

@@ -1,6 +1,7 @@
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Access;
 using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;

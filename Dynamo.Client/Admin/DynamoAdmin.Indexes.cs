@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Client.Indexes;
+using Dynamo.Core.Access;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;

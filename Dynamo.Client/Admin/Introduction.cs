@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -23,12 +22,12 @@ internal sealed class Introduction(NodeQuestions nodes, NodeAddress contact, Nod
         var ours = await nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         if (theirs.ClusterName != ours.ClusterName)
             throw new DynamoBadRequestException($"the node at {newcomer} belongs to cluster '{theirs.ClusterName}', not '{ours.ClusterName}'");
-        var clock = Stopwatch.StartNew();
+        var began = nodes.Now;
         while (!ours.State.Members.ContainsKey(theirs.Node))
         {
-            if (clock.Elapsed > RefusalPause && await NodeQuestions.MaybeAsync(() => RefusalAsync(theirs)).ConfigureAwait(false) is { Length: > 0 } refusal)
+            if (nodes.Now - began > RefusalPause && await NodeQuestions.MaybeAsync(() => RefusalAsync(theirs)).ConfigureAwait(false) is { Length: > 0 } refusal)
                 throw new DynamoBadRequestException(refusal);
-            if (clock.Elapsed > timeout) throw new DynamoUnavailableException($"node {theirs.Node} at {newcomer} did not become known to the cluster within {timeout.TotalSeconds:0.###}s");
+            if (nodes.Now - began > timeout) throw new DynamoUnavailableException($"node {theirs.Node} at {newcomer} did not become known to the cluster within {timeout.TotalSeconds:0.###}s");
             nodes.Introduce(contact, newcomer);
             await nodes.Pause(Between, cancellation).ConfigureAwait(false);
             ours = await nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using Dynamo.Client.Typed;
+using Dynamo.Core.Access;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;

@@ -17,10 +17,14 @@ internal sealed class AccessPolicy
         _byCredential = GrantEntries.All(entries).GroupBy(grant => grant.Credential, StringComparer.Ordinal)
             .ToDictionary(own => own.Key, own => new Rights(own.Key, [.. own], _indexBucket), StringComparer.Ordinal);
         Hash = GrantEntries.HashOf(entries);
+        IsChosen = _byCredential.Count > 0 || (_deniesByDefault && GrantChange.IsDefaultChosen(entries));
     }
 
     /// <inheritdoc cref="GrantEntries.HashOf"/>
     public ulong Hash { get; }
+
+    /// <summary>An administrator has confined credentials, and so expects that to be enforced.</summary>
+    public bool IsChosen { get; }
 
     /// <summary>No credential is confined.</summary>
     public bool IsOpen => _byCredential.Count == 0 && !_deniesByDefault;

@@ -41,6 +41,14 @@ public sealed record Grant(string Credential, AccessRight Right, string Name, Gr
     public override string ToString() => Right == AccessRight.None
         ? $"revoke {Credential} on {Target}" : $"grant {Credential} {WordOf(Right)} on {Target}";
 
+    /// <summary>The command that makes this grant.</summary>
+    internal string Command => $"dynamo admin grant {ShellQuoting.Quote(Credential)} {WordOf(Right)} " + Scope switch
+    {
+        GrantScope.Bucket => $"--bucket {ShellQuoting.Quote(Name)}",
+        GrantScope.Prefix => $"--prefix {ShellQuoting.Quote(Name)}",
+        _ => "--metrics",
+    };
+
     internal static string WordOf(AccessRight right) =>
         right switch { AccessRight.Write => "write", AccessRight.Read => "read", _ => "none" };
 

@@ -14,6 +14,14 @@ internal sealed record GrantChange(ImmutableArray<Grant> Grants, bool? DeniesByD
 
     private const long RestoredVersion = 1;
 
+    // A restored default replaces that of a new cluster. An administrator's has a later version than both.
+    private const long FoundedDefault = 1, RestoredDefault = 2;
+
+    /// <summary>A new cluster refuses clients that have no grant.</summary>
+    public static TaggedEntries AtFounding(TaggedEntries entries) => GrantEntries.WithDefault(entries, denies: true, FoundedDefault);
+
+    public static bool IsDefaultChosen(TaggedEntries entries) => GrantEntries.DefaultOf(entries).Version > RestoredDefault;
+
     /// <summary>The refusals that need no node.</summary>
     public string? WhyInvalid() =>
         Grants.Select(grant => grant.WhyInvalid()).FirstOrDefault(reason => reason is not null);
@@ -28,16 +36,15 @@ internal sealed record GrantChange(ImmutableArray<Grant> Grants, bool? DeniesByD
         {
             if (grant.Right == AccessRight.None && !IsRestore && GrantEntries.Of(entries, grant).Version == 0)
                 return (state, $"{grant.Credential} has no grant on {grant.Target}: see 'dynamo admin grants'");
-            entries = GrantEntries.With(entries, grant, After(GrantEntries.Of(entries, grant)));
+            entries = GrantEntries.With(entries, grant, After(GrantEntries.Of(entries, grant), RestoredVersion));
         }
         if (DeniesByDefault is { } denies)
-            entries = GrantEntries.WithDefault(entries, denies, After(GrantEntries.DefaultOf(entries)));
+            entries = GrantEntries.WithDefault(entries, denies, After(GrantEntries.DefaultOf(entries), RestoredDefault));
         return entries.All(EntryTag.Grant).Count() > Math.Max(MaxGrants, state.Entries.All(EntryTag.Grant).Count())
             ? (state, $"the limit of {MaxGrants} grants, revoked ones included, is reached")
             : (state with { Entries = entries }, null);
 
-        long After(TaggedEntry last) =>
-            IsRestore ? RestoredVersion : Math.Max(Math.Max(last.Version, RestoredVersion) + 1, nowMs);
+        long After(TaggedEntry last, long restored) => IsRestore ? restored : Math.Max(Math.Max(last.Version, restored) + 1, nowMs);
     }
 
     /// <summary>False if a concurrent change has won the merge.</summary>

@@ -36,7 +36,7 @@ internal static class GrantEntries
         }
     }
 
-    /// <summary>0 in a cluster that never used grants.</summary>
+    /// <summary>0 without grants and without a default.</summary>
     public static ulong HashOf(TaggedEntries entries)
     {
         ByteWriter? to = null;

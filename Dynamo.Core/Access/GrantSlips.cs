@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Core.Access;
@@ -5,7 +7,19 @@ namespace Dynamo.Core.Access;
 /// <summary>Finds grants and revocations that are valid, but probably do not have the intended effect.</summary>
 internal static class GrantSlips
 {
+    public const string DefaultKey = "grants.default";
+
     private const int MaxWarnings = 5;
+
+    /// <summary>The default as a setting, in the profile that a site shows to linked ones.</summary>
+    public static AgreedSetting DefaultOf(TaggedEntries entries) => new(DefaultKey, GrantEntries.DeniesByDefault(entries) ? "deny" : "allow");
+
+    /// <returns>Null: the two linked sites have the same default, or the peer does not tell.</returns>
+    public static string? OfDefaults(string site, TaggedEntries own, string peer, ImmutableArray<AgreedSetting> theirs) =>
+        Agreement.Compare([DefaultOf(own)], theirs) is [var difference]
+            ? $"the default for clients without a grant is {difference.Here} in {site}, and {difference.There} in {peer}: "
+                + "run the same 'dynamo admin grants --default' in both"
+            : null;
 
     /// <param name="changed">The grants and revocations of one command.</param>
     /// <param name="entries">The state after the command.</param>

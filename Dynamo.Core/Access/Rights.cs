@@ -13,7 +13,7 @@ internal sealed class Rights(string credential, Grant[] grants, string indexBuck
     /// <summary>Null: the credential may read the metrics.</summary>
     public string? WhyNotMetrics =>
         Array.Exists(grants, grant => grant is { Scope: GrantScope.Metrics, Right: AccessRight.Read })
-        ? null : $"{credential} has no read access to the metrics";
+        ? null : $"{credential} has no read access to the metrics{Cure(AccessRight.Read, "", GrantScope.Metrics)}";
 
     /// <param name="key">The first bytes of all keys that the request may touch.</param>
     public bool Allows(AccessRight right, string bucket, ReadOnlySpan<byte> key = default) =>
@@ -21,9 +21,12 @@ internal sealed class Rights(string credential, Grant[] grants, string indexBuck
 
     /// <returns>Null: the request is allowed.</returns>
     /// <inheritdoc cref="Allows"/>
-    public string? WhyNot(AccessRight right, string bucket, ReadOnlySpan<byte> key = default) =>
-        Allows(right, bucket, key) ? null
-        : $"{credential} has no {Grant.WordOf(right)} access to bucket {SourceOf(bucket, key) ?? bucket}";
+    public string? WhyNot(AccessRight right, string bucket, ReadOnlySpan<byte> key = default)
+    {
+        if (Allows(right, bucket, key)) return null;
+        var source = SourceOf(bucket, key) ?? bucket;
+        return $"{credential} has no {Grant.WordOf(right)} access to bucket {source}{Cure(right, source, GrantScope.Bucket)}";
+    }
 
     /// <summary>The refusal of a request that no grant can allow.</summary>
     public string Refuse(string request) => $"{credential} is confined by grants, which do not allow {request}";
@@ -34,6 +37,9 @@ internal sealed class Rights(string credential, Grant[] grants, string indexBuck
     /// <summary>A prefix such as "in" must not open the index entries of all buckets, of this site or of a linked one.</summary>
     public static bool PrefixCovers(string prefix, string bucket) => prefix.Length == 0
         || (bucket.StartsWith(prefix, StringComparison.Ordinal) && !bucket.StartsWith(IndexBucket.Prefix, StringComparison.Ordinal));
+
+    private string Cure(AccessRight right, string name, GrantScope scope) =>
+        grants.Length > 0 ? "" : $", because it has no grant. To give it one: {new Grant(credential, right, name, scope).Command}";
 
     private string? SourceOf(string bucket, ReadOnlySpan<byte> key) =>
         bucket == indexBucket ? IndexBucket.SourceOf(key) : null;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Access;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -38,6 +39,7 @@ internal sealed record Init(Candidate Self, ImmutableArray<Candidate> Others, Im
 
         var level = (FeatureLevel)NodeProtocol.Current - (founders.Any(founder => founder.HoldsLevel) ? 1 : 0);
         var state = ClusterState.Empty.With(new ClusterHeader(level, NowMs));
+        state = state with { Entries = GrantChange.AtFounding(state.Entries) };
         foreach (var founder in founders)
             state = UndecidedStores.Name(state.With(founder.Member), founder.Member.Id, founder.Store);
         return new InitStep.Found(state.With(FirstRing.Of([.. state.Members.Values], partitions, replicas)));

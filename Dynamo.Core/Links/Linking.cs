@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Access;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
@@ -26,7 +27,7 @@ internal static class Linking
 {
     private const int MaxContacts = 32;
 
-    private static readonly string[] LocalSettings = ["dynamo.bucket.n", "dynamo.bucket.r", "dynamo.bucket.w"];
+    private static readonly string[] LocalSettings = ["dynamo.bucket.n", "dynamo.bucket.r", "dynamo.bucket.w", GrantSlips.DefaultKey];
 
     public static ImmutableArray<NodeAddress> ContactsOf(ClusterState state) =>
         [.. state.Present.Where(m => m.Status == MemberStatus.Up).Select(m => m.Address).Take(MaxContacts)];

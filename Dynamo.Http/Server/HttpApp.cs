@@ -4,6 +4,7 @@ using Dynamo.Actors.Access;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Access;
 using Dynamo.Http.Access;
 using Dynamo.Http.Admin;
 using Dynamo.Http.Answers;
@@ -40,7 +41,8 @@ internal static class HttpApp
     private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(10);
 
     /// <exception cref="Akka.Configuration.ConfigurationException">The tokens or the certificate cannot be read.</exception>
-    public static WebApplication Build(NodeAccess node, DynamoSettings settings, ActorSystem system, NodeLoggers loggers)
+    public static WebApplication Build(
+        NodeAccess node, DynamoSettings settings, HttpAudience audience, ActorSystem system, NodeLoggers loggers)
     {
         var budget = InFlightBudget.Of(system);
         var address = IPAddress.Parse(settings.Http.Hostname);
@@ -82,7 +84,6 @@ internal static class HttpApp
             .AddOpenApi(options => OpenApiText.Set(options, hasTokens: door.Tokens is not null));
 
         var app = builder.Build();
-        var isLoopback = IPAddress.IsLoopback(address);
         var mode = CurrentMode.Of(system);
         app.Use(next => http =>
         {
@@ -95,7 +96,7 @@ internal static class HttpApp
         });
         app.UseMiddleware<ErrorAnswers>();
         app.Use(ProbeConnection.Guarding);
-        app.Use(next => BrowserGuard.Guarding(next, isLoopback));
+        app.Use(new StrangerGuard(audience, settings.Network.HttpHosts.Add(node.Self.Host)).Guarding);
         app.Use(next => http =>
         {
             PathNames.Take(http);

@@ -2,7 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Dynamo.Remoting;
 
-/// <summary>Judges the extended key usage of a leaf certificate (RFC 5280, section 4.2.1.12).</summary>
+/// <summary>Judges the extended key usage of a certificate (RFC 5280, section 4.2.1.12).</summary>
 internal static class KeyUsage
 {
     public const string ServerAuth = "1.3.6.1.5.5.7.3.1";
@@ -17,6 +17,15 @@ internal static class KeyUsage
         if (!mayBeNode) return "its extended key usage lacks clientAuth";
         return Allows(certificate, ServerAuth) ? null : "its extended key usage has neither serverAuth nor clientAuth";
     }
+
+    /// <summary>Holds the intermediate CAs of a chain to the rule of its leaf.</summary>
+    /// <param name="chain">The leaf first, and the root last.</param>
+    /// <inheritdoc cref="WhyNot"/>
+    public static string? WhyNotIssuers(IReadOnlyList<X509Certificate2> chain, bool mayBeNode) => (
+        from issuer in chain.Skip(1).SkipLast(1)
+        let reason = WhyNot(issuer, mayBeNode)
+        where reason is not null
+        select $"its issuer ({issuer.Subject}) is for another purpose: {reason}").FirstOrDefault();
 
     /// <returns>Null: the certificate has both usages, or neither.</returns>
     public static string? MissingHalfOf(X509Certificate2 certificate)

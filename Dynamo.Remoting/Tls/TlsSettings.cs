@@ -97,7 +97,7 @@ internal sealed record TlsSettings(
         }
         var reason = ofServer && ValidateHostname && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? "host name mismatch"
             : WhyUntrusted(shown, chain, errors) ?? (Roles is null ? null : WhyNoRole(shown, ofServer))
-                ?? (Trust.IsSuppressed ? null : KeyUsage.WhyNot(shown, MayBeNode(shown)));
+                ?? (Trust.IsSuppressed ? null : WhyUnfit(shown));
         if (reason is not null) refused($"its certificate ({shown.Subject}) is refused: {reason}");
         return reason is null;
     };
@@ -132,6 +132,12 @@ internal sealed record TlsSettings(
         var reason = Trust.WhyNot(certificate, chain, errors, IsOfNode(certificate) ? Role.Link : UnitOf(certificate));
         return reason == Trust.InWords(null) && IsOfNode(certificate) && IsOfNode(Own())
             ? $"{reason}. To link another data centre, add its authority to ssl.link-authorities" : reason;
+    }
+
+    private string? WhyUnfit(X509Certificate2 certificate)
+    {
+        var mayBeNode = MayBeNode(certificate);
+        return KeyUsage.WhyNot(certificate, mayBeNode) ?? KeyUsage.WhyNotIssuers(Trust.ChainOf(certificate), mayBeNode);
     }
 
     // Without roles, only the units admin and client tell that the holder is no node.

@@ -53,7 +53,7 @@ internal sealed class Trust(bool isSuppressed, Authorities? authorities, Reloade
     {
         if (isSuppressed || authorities is null) return null;
         var (chain, reason) = authorities.Verify(own.TargetCertificate, own.IntermediateCertificates);
-        return chain is null ? reason : Admit(own.TargetCertificate, chain, authorities);
+        return chain is null ? reason : KeyUsage.WhyNotIssuers(chain, mayBeNode: true) ?? Admit(own.TargetCertificate, chain, authorities);
     }
 
     /// <summary>Says that the fully trusted CAs vouch for nobody, because they have no root; null: they have one.</summary>

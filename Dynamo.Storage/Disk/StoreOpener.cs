@@ -22,7 +22,10 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
     /// <exception cref="StoreException">The folder cannot be created, or another node runs on it.</exception>
     public FileStream Lock() => Explained(() =>
     {
-        if (Directory.CreateDirectory(folder.Path).Parent is { } parent) DiskSync.Sync(parent.FullName);
+        // An embedded node has its application's umask, so the folder's mode must keep other users out.
+        var created = OperatingSystem.IsWindows() ? Directory.CreateDirectory(folder.Path)
+            : Directory.CreateDirectory(folder.Path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        if (created.Parent is { } parent) DiskSync.Sync(parent.FullName);
         return folder.Lock(DataFolder.LockFile);
     });
 

@@ -40,17 +40,17 @@ services:
 configs:
   n1:
     content: |
-      dynamo { node.name = n1, storage.data-dir = /data, http { hostname = 0.0.0.0, port = 8100 } }
+      dynamo { node.name = n1, storage.data-dir = /data, network.trusted = on, http { hostname = 0.0.0.0, port = 8100 } }
       dynamo.cluster { name = compose, founders = [n1, n2, n3], seeds = ["n1:7100", "n2:7100", "n3:7100"] }
       akka.remote.dot-netty.tcp { hostname = 0.0.0.0, public-hostname = n1, port = 7100 }
   n2:
     content: |
-      dynamo { node.name = n2, storage.data-dir = /data, http { hostname = 0.0.0.0, port = 8100 } }
+      dynamo { node.name = n2, storage.data-dir = /data, network.trusted = on, http { hostname = 0.0.0.0, port = 8100 } }
       dynamo.cluster { name = compose, founders = [n1, n2, n3], seeds = ["n1:7100", "n2:7100", "n3:7100"] }
       akka.remote.dot-netty.tcp { hostname = 0.0.0.0, public-hostname = n2, port = 7100 }
   n3:
     content: |
-      dynamo { node.name = n3, storage.data-dir = /data, http { hostname = 0.0.0.0, port = 8100 } }
+      dynamo { node.name = n3, storage.data-dir = /data, network.trusted = on, http { hostname = 0.0.0.0, port = 8100 } }
       dynamo.cluster { name = compose, founders = [n1, n2, n3], seeds = ["n1:7100", "n2:7100", "n3:7100"] }
       akka.remote.dot-netty.tcp { hostname = 0.0.0.0, public-hostname = n3, port = 7100 }
 

@@ -1,6 +1,5 @@
 # First create the secrets dynamo-secret, dynamo-tls and dynamo-tls-env, and apply network-policy.yaml with this file: see
-# "Kubernetes" in docs/operate/platforms.md, which also covers updates and scaling. Without the last two secrets and the
-# policy, every pod can read, write and administer.
+# "Kubernetes" in docs/operate/platforms.md, which also covers updates and scaling. No pod starts without them.
 # Pods have stable names, which are the nodes' names and, through the headless service, their addresses. The first three
 # found the ring.
 apiVersion: v1
@@ -45,7 +44,7 @@ spec:
       terminationGracePeriodSeconds: 360
       securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, seccompProfile: { type: RuntimeDefault } }
       automountServiceAccountToken: false
-      volumes: [{ name: tls, secret: { secretName: dynamo-tls, optional: true } }]
+      volumes: [{ name: tls, secret: { secretName: dynamo-tls } }]
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -65,18 +64,11 @@ spec:
             # With this suffix the nodes' addresses resolve in every namespace.
             - { name: DOMAIN, value: ".$(NAMESPACE).svc" }
             - { name: SECRET, valueFrom: { secretKeyRef: { name: dynamo-secret, key: secret } } }
-          # The DYNAMO_TLS_* variables turn on TLS for the node, its hook and 'kubectl exec'. DYNAMO_HTTP_TOKENS turns on tokens.
-          envFrom: [{ secretRef: { name: dynamo-tls-env, optional: true } }]
+          # The DYNAMO_TLS_* variables name the files of the node, its hook and 'kubectl exec'.
+          envFrom: [{ secretRef: { name: dynamo-tls-env } }]
           command: ["sh", "-c"]
           args:
             - |
-              TLS='enable-ssl = on, ssl {
-                certificate { path = ${DYNAMO_TLS_CERTIFICATE}, key = ${?DYNAMO_TLS_KEY}, password = ${?DYNAMO_TLS_PASSWORD} }
-                authorities = ${DYNAMO_TLS_AUTHORITIES}
-                revoked = ${?DYNAMO_TLS_REVOKED}
-                require-mutual-authentication = on
-              }'
-              [ -n "$DYNAMO_TLS_CERTIFICATE" ] || TLS=
               exec dynamo-host --reuse-name --config - <<EOF
               dynamo.node.name = $POD
               dynamo.cluster {
@@ -86,15 +78,21 @@ spec:
                 seeds = ["dynamo-0.dynamo$DOMAIN:7100", "dynamo-1.dynamo$DOMAIN:7100", "dynamo-2.dynamo$DOMAIN:7100"]
               }
               dynamo.storage.data-dir = /data
-              # The probes need no token. With HTTPS, each needs scheme: HTTPS.
-              dynamo.http { hostname = 0.0.0.0, port = 8100, tokens = \${?DYNAMO_HTTP_TOKENS} }
+              dynamo.http { hostname = 0.0.0.0, port = 8100, tokens = \${DYNAMO_HTTP_TOKENS} }
+              dynamo.http.certificate { path = \${DYNAMO_TLS_CERTIFICATE}, key = \${?DYNAMO_TLS_KEY}, password = \${?DYNAMO_TLS_PASSWORD} }
               # Services and ingresses need a moment to leave a pod that stops.
               dynamo.http.shutdown-delay = 5s
               akka.remote.dot-netty.tcp {
                 hostname = 0.0.0.0
                 public-hostname = "$POD.dynamo$DOMAIN"
                 port = 7100
-                $TLS
+                enable-ssl = on
+                ssl {
+                  certificate { path = \${DYNAMO_TLS_CERTIFICATE}, key = \${?DYNAMO_TLS_KEY}, password = \${?DYNAMO_TLS_PASSWORD} }
+                  authorities = \${DYNAMO_TLS_AUTHORITIES}
+                  revoked = \${?DYNAMO_TLS_REVOKED}
+                  require-mutual-authentication = on
+                }
               }
               EOF
           ports: [{ name: remoting, containerPort: 7100 }, { name: http, containerPort: 8100 }]
@@ -102,11 +100,11 @@ spec:
           lifecycle:
             preStop: { exec: { command: [dynamo, admin, can-stop, --wait, 5m, --lease, 10m, --contact, "127.0.0.1:7100"] } }
           # A rolling update waits until the node serves before it restarts the next one.
-          readinessProbe: { httpGet: { path: /health/ready, port: http }, periodSeconds: 2, timeoutSeconds: 5 }
+          readinessProbe: { httpGet: { path: /health/ready, port: http, scheme: HTTPS }, periodSeconds: 2, timeoutSeconds: 5 }
           # HTTP starts once the store is open. A conversion or salvage of a large store gets six hours.
-          startupProbe: { httpGet: { path: /health/live, port: http }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 10800 }
+          startupProbe: { httpGet: { path: /health/live, port: http, scheme: HTTPS }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 10800 }
           livenessProbe:
-            httpGet: { path: /health/live, port: http }
+            httpGet: { path: /health/live, port: http, scheme: HTTPS }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

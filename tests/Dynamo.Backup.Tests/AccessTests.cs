@@ -41,6 +41,23 @@ public sealed class AccessTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_restore_brings_back_the_default_allow_unless_an_administrator_has_set_one(bool isSet)
+    {
+        await using var lost = await Site.StartAsync();
+        await lost.PutAsync("shop", "k", "v");
+        await lost.Admin.SetDenyByDefaultAsync(lost.Contact, denies: false, Given.Long);
+        await lost.BackUpAsync();
+        await using var site = await Site.StartAsync();
+        var founded = await site.Admin.GrantsAsync(site.Contact, Given.Long);
+        Assert.Equal((true, 0), (founded.DeniesByDefault, founded.Warnings.Count));
+        if (isSet) await site.Admin.SetDenyByDefaultAsync(site.Contact, denies: true, Given.Long);
+        await site.RestoreAsync(lost);
+        Assert.Equal(isSet, (await site.Admin.GrantsAsync(site.Contact, Given.Long)).DeniesByDefault);
+    }
+
     [Fact]
     public async Task A_protected_bucket_refuses_restores_and_a_shorter_TTL_also_in_its_restored_cluster()
     {

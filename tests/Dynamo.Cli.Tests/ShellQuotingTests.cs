@@ -1,5 +1,6 @@
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
+using Dynamo.Core.Access;
 
 namespace Dynamo.Cli.Tests;
 

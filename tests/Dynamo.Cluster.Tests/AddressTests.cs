@@ -30,7 +30,7 @@ public sealed class AddressTests : IDisposable
     [Fact]
     public async Task A_node_that_listens_on_all_addresses_is_known_by_its_public_hostname_and_warns_that_it_is_open()
     {
-        await _host.StartAsync("akka.remote.dot-netty.tcp { hostname = \"0.0.0.0\", public-hostname = \"127.0.0.1\" }");
+        await _host.StartAsync("dynamo.network.trusted = on, akka.remote.dot-netty.tcp { hostname = \"0.0.0.0\", public-hostname = \"127.0.0.1\" }");
         await _host.AwaitLineAsync("anyone who can reach the port can read, write and administer the cluster");
         await using var dynamo = await _host.ConnectAsync();
         await dynamo.PutAsync("key", "value"u8.ToArray(), DynamoContext.None);

@@ -1,3 +1,5 @@
+using Dynamo.Core.Access;
+
 namespace Dynamo.Hosting.Tests;
 
 public sealed class NodeConfigTests : IDisposable
@@ -6,15 +8,42 @@ public sealed class NodeConfigTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    private const string Mutual = "enable-ssl = on, ssl.authorities = ca.pem";
+    private const string Stock = "transport-class = \"Akka.Remote.Transport.DotNetty.TcpTransport, Akka.Remote\"";
+
     [Theory]
-    [InlineData("hostname = \"127.0.0.1\"", false)]
-    [InlineData("hostname = localhost", false)]
-    [InlineData("hostname = \"10.0.0.1\"", true)]
-    [InlineData("hostname = \"0.0.0.0\", public-hostname = a.example", true)]
-    [InlineData("hostname = \"10.0.0.1\", enable-ssl = on", true)]
-    [InlineData("hostname = \"10.0.0.1\", enable-ssl = on, ssl.require-mutual-authentication = on", false)]
-    public void A_node_that_asks_other_machines_for_no_certificate_is_open(string tcp, bool isOpen) =>
-        Assert.Equal(isOpen, NodeConfig.Parse($"dynamo.node.name = n1, akka.remote.dot-netty.tcp {{ {tcp} }}").IsOpenToOthers);
+    [InlineData("", false)]
+    [InlineData(Mutual, true)]
+    [InlineData($"{Mutual}, ssl.require-mutual-authentication = off", false)]
+    [InlineData($"{Mutual}, ssl.suppress-validation = on", false)]
+    [InlineData($"enable-ssl = on, ssl.use-roles = off, {Stock}", false)]
+    public void Every_node_is_refused_or_closed_or_opted_out_or_plain_loopback(string tls, bool isMutual)
+    {
+        string[] hosts = ["127.0.0.1", "localhost", "10.0.0.1", "0.0.0.0"];
+        bool[] flags = [false, true];
+        foreach (var (port, http, hasTokens, isTrusted) in
+            from port in hosts.Append("a.example")
+            from http in hosts
+            from hasTokens in flags
+            from isTrusted in flags
+            select (port, http, hasTokens, isTrusted))
+        {
+            var text = $$"""
+                dynamo { node.name = n1, network.trusted = {{(isTrusted ? "on" : "off")}} }
+                dynamo.http { hostname = "{{http}}", tokens = "{{(hasTokens ? "tokens" : "")}}" }
+                akka.remote.dot-netty.tcp { hostname = "{{port}}", public-hostname = a.example, {{tls}} }
+                """;
+            var isReachable = (!isMutual && !hosts[..2].Contains(port)) || (!hasTokens && !hosts[..2].Contains(http));
+            if (isReachable && !isTrusted)
+            {
+                var refusal = Assert.Throws<BadConfigException>(() => NodeConfig.Parse(text));
+                Assert.Contains("dynamo.network.trusted = on", refusal.Message, StringComparison.Ordinal);
+                continue;
+            }
+            var expected = hasTokens ? HttpAudience.TokenHolders : isMutual && !isTrusted ? HttpAudience.Nobody : HttpAudience.Anyone;
+            Assert.Equal((text, expected), (text, NodeConfig.Parse(text).Exposure.Http));
+        }
+    }
 
     [Theory]
     [InlineData("dynamo.node.weight = 0", "dynamo.node.weight = '0': expected a whole number from 1 to 1000")]
@@ -27,6 +56,8 @@ public sealed class NodeConfigTests : IDisposable
     [InlineData("akka.remote.dot-netty.tcp.hostname = \"\"", "hostname = '' is a wildcard address")]
     [InlineData("dynamo.cluster.seeds = [\"10.0.0.1:7100\"]", "hostname = '127.0.0.1' is a loopback address, but the seed 10.0.0.1:7100 is remote")]
     [InlineData("dynamo.cluster.seeds = [\"a:1\", zzz]", "dynamo.cluster.seeds = ['a:1', 'zzz']: expected host:port (got 'zzz')")]
+    [InlineData("akka.remote.dot-netty.tcp.enable-ssl = on", "akka.remote.dot-netty.tcp.ssl.authorities is not set")]
+    [InlineData("dynamo.network.http-hosts = [\"a.example:80\"]", "expected host names, without a scheme, a port or a wildcard")]
     [InlineData("dynamo.node { weight = 1 },, a = 1", "1:28: unexpected ','")]
     public void An_error_is_reported_after_the_files_name(string text, string said)
     {
@@ -48,7 +79,7 @@ public sealed class NodeConfigTests : IDisposable
     [InlineData("hostname = \"0.0.0.0\", port = 7, public-hostname = shop.example, public-port = 17", "shop.example:17")]
     [InlineData("hostname = \"10.0.0.1\", port = 7, public-port = 17", "10.0.0.1:17")]
     public void A_node_is_known_by_its_public_host_and_port(string tcp, string contact) =>
-        Assert.Equal(contact, NodeConfig.Parse($"dynamo.node.name = n7\nakka.remote.dot-netty.tcp {{ {tcp} }}").Contact);
+        Assert.Equal(contact, NodeConfig.Parse($"dynamo {{ node.name = n7, network.trusted = on }}\nakka.remote.dot-netty.tcp {{ {tcp} }}").Contact);
 
     [Fact]
     public void A_nodes_file_overrides_the_reference()

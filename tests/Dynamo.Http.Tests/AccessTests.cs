@@ -20,6 +20,7 @@ public sealed class AccessTests : IAsyncLifetime
         await File.WriteAllTextAsync(_file, $"# who\n{Line("client", "never", "app")}\n{Line("admin", "never", "ops")}\n{Line("admin", "2020-01-01", "old")}\n");
         _node = new HttpNode($"dynamo.http.tokens = \"{_file.Replace('\\', '/')}\"");
         await _node.InitializeAsync();
+        await _node.AllowAllAsync("ops");
     }
 
     public async Task DisposeAsync()

@@ -20,6 +20,7 @@ public sealed class AdminParityTests(HttpNode node) : IClassFixture<HttpNode>
         ("hints", "HintsAsync", "GET /admin/hints"),
         ("verify", "VerifyAsync", RunsLong),
         ("bucket", "ChangeBucketAsync", "PATCH /admin/buckets/{bucket}"),
+        ("init", "InitAsync", RunsLong),
         ("join", "JoinAsync", "POST /admin/join"),
         ("leave", "LeaveAsync", "POST /admin/leave"),
         ("replace", "ReplaceAsync", "POST /admin/replace"),

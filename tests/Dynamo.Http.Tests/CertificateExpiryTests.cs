@@ -29,8 +29,9 @@ public sealed class CertificateExpiryTests : IAsyncLifetime, IDisposable
         // With the product's own roles.
         var tls = _authority.Hocon("node").Split('\n').Where(line => !line.Contains("roles {", StringComparison.Ordinal));
         _authority.Issue("node", "node", 100 * Day);
-        _node = new($"dynamo.ring.partitions = 4\nakka.remote.dot-netty.tcp {{\n{string.Join('\n', tls)}\n}}");
+        _node = new($"dynamo {{ ring.partitions = 4, network.trusted = on }}\nakka.remote.dot-netty.tcp {{\n{string.Join('\n', tls)}\n}}");
         await _node.InitializeAsync();
+        await _node.AllowAllAsync("");
     }
 
     public Task DisposeAsync() => _node.DisposeAsync();

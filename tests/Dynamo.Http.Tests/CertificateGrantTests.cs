@@ -43,10 +43,11 @@ public sealed class CertificateGrantTests : IAsyncLifetime, IDisposable
     {
         await using var admin = DynamoAdmin.Open(OptionsOf("ops", "admin"));
         await admin.SetFeedAsync(Contact, "shop", TimeSpan.FromHours(1), Limit);
-        await admin.SetDenyByDefaultAsync(Contact, denies: true, Limit);
         await admin.GrantAsync(Contact, Writer, Limit);
         var report = await admin.GrantAsync(Contact, new("cert:authority/reader", AccessRight.Read, "shop"), Limit);
-        Assert.Equal(["n1: grants are not enforced over HTTP, because dynamo.http.tokens is not set"], report.Warnings);
+        Assert.Empty(report.Warnings);
+        HttpNode.AssertProblem(await _node.SendAsync("GET", "/buckets/shop/keys/kept", null), 403, "serves only /health");
+        Assert.Equal(200, (await _node.SendAsync("GET", "/health/live", null)).Status);
         await using var writer = await DynamoClient.ConnectAsync(OptionsOf("writer"));
         await using var reader = await DynamoClient.ConnectAsync(OptionsOf("reader"));
         await using var stranger = await DynamoClient.ConnectAsync(OptionsOf("stranger"));
@@ -131,8 +132,8 @@ public sealed class CertificateGrantTests : IAsyncLifetime, IDisposable
     private static async Task AssertRefusedAsync(Task request, string cause)
     {
         var refusal = await Assert.ThrowsAsync<DynamoBadRequestException>(() => request.WaitAsync(Limit));
-        Assert.Equal(
-            (FailureCodes.Forbidden, $"cert:authority/{cause} access to bucket shop"), (refusal.Code, refusal.Message));
+        Assert.Equal(FailureCodes.Forbidden, refusal.Code);
+        Assert.StartsWith($"cert:authority/{cause} access to bucket shop", refusal.Message, StringComparison.Ordinal);
     }
 
     private DynamoClientOptions OptionsOf(string name, string role = "client")

@@ -27,6 +27,7 @@ public sealed class FeedMemoryTests : IAsyncLifetime
             dynamo { memory = 512MiB, limits.value-bytes = 1MiB, http.tokens = "{{_tokens.Replace('\\', '/')}}" }
             """);
         await Node.InitializeAsync();
+        await Node.AllowAllAsync("ops");
         await FeedReader.SetAsync(Node, "b", "1h");
         // Until the feed's index is built, a stream from now also gets old keys, and so is not idle.
         using var untilBuilt = await FeedReader.OpenAsync(Node, "b", "until-caught-up=true");

@@ -31,6 +31,7 @@ public sealed partial class GrantTests : IAsyncLifetime
             .Select(name => $"{(name == "ops" ? "admin" : "client")} never {name} {AccessTests.Hash(name)}"));
         _node = new HttpNode($"dynamo.ring.partitions = 4\ndynamo.http.tokens = \"{_file.Replace('\\', '/')}\"");
         await _node.InitializeAsync();
+        await _node.AllowAllAsync("ops");
         await OrderAsync("grant", """{"credential":"token:none","right":"write","bucket":"other"}""");
         await OrderAsync("grant", """{"credential":"token:read","right":"read","prefix":"b"}""");
         await OrderAsync("grant", """{"credential":"token:write","right":"write","bucket":"b"}""");

@@ -54,6 +54,13 @@ public sealed class HttpNode : IAsyncLifetime
 
     internal ActorSystem Actors => _host.Services.GetRequiredService<ActorSystem>();
 
+    /// <summary>Lets client tokens without a grant use every bucket.</summary>
+    internal async Task AllowAllAsync(string adminToken)
+    {
+        var body = new StringContent("""{"default":"allow"}""", new MediaTypeHeaderValue("application/json"));
+        Assert.Equal(200, (await SendAsync("POST", "/admin/grants", body, ("Authorization", $"Bearer {adminToken}"))).Status);
+    }
+
     /// <summary>The first step of a stop. The server runs on, so it cuts no connection.</summary>
     internal void AnnounceStop() =>
         _host.Services.GetServices<IHostedService>().OfType<HttpService>().Single().Lifetime!.StopApplication();

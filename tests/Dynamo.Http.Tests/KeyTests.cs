@@ -158,4 +158,30 @@ public sealed class KeyTests(HttpNode node) : IClassFixture<HttpNode>
     [InlineData("Host", "elsewhere.example")]
     public async Task Pages_of_other_sites_are_refused(string header, string value) =>
         HttpNode.AssertProblem(await node.SendAsync("POST", "/admin/clear", null, (header, value)), 403, header);
+
+    [Theory]
+    [InlineData("10.1.2.3:8100")]
+    [InlineData("[fd00::1]:8100")]
+    [InlineData("[::ffff:10.1.2.3]")]
+    [InlineData("n1")]
+    public async Task A_host_that_no_page_can_have_is_served(string host) =>
+        Assert.Equal(200, (await node.SendAsync("GET", "/admin/ring", null, ("Host", host))).Status);
+
+    [Fact]
+    public async Task Health_and_listed_names_are_exempt_from_the_host_check()
+    {
+        var listed = new HttpNode("dynamo.network.http-hosts = [\"Balancer.example\"]");
+        await listed.InitializeAsync();
+        try
+        {
+            Assert.Equal(200, (await listed.SendAsync("GET", "/admin/ring", null, ("Host", "balancer.example:80"))).Status);
+            Assert.Equal(200, (await listed.SendAsync("GET", "/health/live", null, ("Host", "other.example"))).Status);
+            var refused = await listed.SendAsync("GET", "/admin/ring", null, ("Host", "balancer.example.other.example"));
+            HttpNode.AssertProblem(refused, 403, "dynamo.network.http-hosts");
+        }
+        finally
+        {
+            await listed.DisposeAsync();
+        }
+    }
 }

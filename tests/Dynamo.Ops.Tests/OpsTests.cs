@@ -18,15 +18,19 @@ public sealed class OpsTests
         Assert.Empty(objects.OfType<V1Secret>());
         Assert.Equal(service.Metadata.Name, set.Spec.ServiceName);
         var container = Assert.Single(set.Spec.Template.Spec.Containers);
+        Assert.Null(Assert.Single(set.Spec.Template.Spec.Volumes).Secret.Optional);
+        Assert.Null(Assert.Single(container.EnvFrom).SecretRef.Optional);
         var script = Assert.Single(container.Args);
         var probed = container.Ports.Single(p => p.Name == container.ReadinessProbe.HttpGet.Port.Value).ContainerPort;
         for (var pod = 0; pod < set.Spec.Replicas; pod++)
         {
             // As the shell does between the two marks.
             var text = script.Split("EOF")[1].Replace("$POD", $"{set.Metadata.Name}-{pod}", StringComparison.Ordinal)
-                .Replace("\\${SECRET}", "secret", StringComparison.Ordinal).Replace("$DOMAIN", ".shop.svc", StringComparison.Ordinal)
-                .Replace("\\$", "$", StringComparison.Ordinal);
-            var node = NodeConfig.Parse(text.Replace("$TLS", "", StringComparison.Ordinal));
+                .Replace("$DOMAIN", ".shop.svc", StringComparison.Ordinal).Replace("\\$", "$", StringComparison.Ordinal);
+            var variables = "SECRET = s, DYNAMO_TLS_CERTIFICATE = node.p12, DYNAMO_TLS_AUTHORITIES = ca.pem";
+            Assert.Throws<BadConfigException>(() => NodeConfig.Parse($"{variables}\n{text}"));
+            var node = NodeConfig.Parse($"{variables}, DYNAMO_HTTP_TOKENS = tokens\n{text}");
+            Assert.Equal((false, "node.p12"), (node.Settings.Network.IsTrusted, node.Settings.Http.Certificate));
             Assert.Empty(node.Warnings);
             Assert.Contains(node.Contact, node.Settings.Cluster.Seeds.Select(s => s.ToString()));
             Assert.Contains(node.Settings.Node.Id, node.Settings.Cluster.Founders);

@@ -52,6 +52,23 @@ public sealed class CertificateFitnessTests : IDisposable
         Assert.Contains(warning, NodeCertificate.UsageWarningOf(tls.Own()), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("admin", KeyUsage.ClientAuth, null)]
+    [InlineData("admin", KeyUsage.ServerAuth, NoClient)]
+    [InlineData("admin", Mail, NoClient)]
+    [InlineData("node", KeyUsage.ServerAuth, null)]
+    [InlineData("node", Mail, Neither)]
+    public void An_issuing_CA_needs_the_key_usage_of_its_holders_role(string unit, string usage, string? refusal)
+    {
+        using var issuing = new TestAuthority("issuing", _root, usage);
+        issuing.Issue("peer", unit, Day);
+        var expected = refusal is null ? null : $"its issuer (CN=issuing) is for another purpose: {refusal}";
+        File.AppendAllText(_root.PemFile, $"\n{issuing.Own.ExportCertificatePem()}");
+        var tls = Settings(issuing.Hocon("node"));
+        Assert.Equal(expected, RefusalOf(tls, issuing));
+        Assert.Equal(usage == Mail, NodeCertificate.FaultOf(tls) is not null);
+    }
+
     [Fact]
     public void An_issuing_CA_alone_is_no_anchor_and_its_missing_root_is_named()
     {

@@ -1,5 +1,5 @@
 """Puts keys to the endpoints of the clients' Service until SIGTERM, then reads them back. No request is retried.
-TOKEN is the access token, if the nodes want one."""
+TOKEN is the access token, if the nodes want one. SCHEME may be https."""
 import os
 import signal
 import sys
@@ -8,7 +8,7 @@ import uuid
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
-from kubelet import ready_endpoints, wait_until
+from kubelet import UNVERIFIED, ready_endpoints, wait_until
 
 stopped, stored, failures = threading.Event(), [], []
 headers = {"Authorization": f"Bearer {os.environ['TOKEN']}"} if "TOKEN" in os.environ else {}
@@ -17,8 +17,9 @@ headers = {"Authorization": f"Bearer {os.environ['TOKEN']}"} if "TOKEN" in os.en
 def request(method, key, value=None):
     endpoints = ready_endpoints("dynamo-client")
     address = endpoints[key.int % len(endpoints)]["addresses"][0]
+    url = f"{os.environ.get('SCHEME', 'http')}://{address}:8100/buckets/load/keys/{key}"
     try:
-        with urlopen(Request(f"http://{address}:8100/buckets/load/keys/{key}", value, headers, method=method), timeout=30) as response:
+        with urlopen(Request(url, value, headers, method=method), timeout=30, context=UNVERIFIED) as response:
             return response.read()
     except OSError as error:
         failures.append(f"{method} at {address}: {error.read() if isinstance(error, HTTPError) else error}")

@@ -75,6 +75,7 @@ def start_node(programs: Path, work: Path, machine: str, instance: str) -> Node:
     settings = work / machine / "machine.conf"
     settings.write_text(f"""
         akka.remote.dot-netty.tcp.hostname = "{MACHINES[machine]}"
+        dynamo.network.trusted = on
         dynamo.http.hostname = "{MACHINES[machine]}"
         dynamo.cluster.founders = {json.dumps([f"{name}-{i}" for name in MACHINES for i in INSTANCES])}
         dynamo.cluster.seeds = {json.dumps([f"{address}:7101" for address in MACHINES.values()])}

@@ -12,7 +12,12 @@ namespace Dynamo.Tests.Support;
 /// </summary>
 public sealed class FakeNode : IDisposable
 {
-    private static readonly string[] Actors = [NodePaths.Replica, NodePaths.Hints, NodePaths.Coordinator, NodePaths.Gossiper, NodePaths.AntiEntropy, NodePaths.Transfers];
+    private static readonly string[] Actors =
+    [
+        NodePaths.Replica, NodePaths.Hints, NodePaths.Coordinator, NodePaths.Gossiper, NodePaths.AntiEntropy, NodePaths.Transfers,
+        NodePaths.Refill,
+    ];
+
     private readonly ActorSystem _system;
     private readonly IActorRef _root;
 

@@ -2,6 +2,7 @@ using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Access;
 
 namespace Dynamo.Cli.Commands.Admin;
 

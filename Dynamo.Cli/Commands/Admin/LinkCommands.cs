@@ -25,6 +25,8 @@ internal static class LinkCommands
             if (!call.IsJson)
                 Console.Out.WriteLine(TerminalText.Line($"{name} is linked; copying goes on if you stop waiting"));
             await WaitAsync(progress => call.Admin.SyncAsync(contact, name, Of(call, limit), progress, call.Cancellation));
+            foreach (var warning in await call.Admin.CompareDefaultAccessAsync(contact, call.GossipTimeout, call.Cancellation))
+                LiveLine.Warn($"warning: {warning}");
             return await PrintAsync(call, contact, $"{name} is in sync");
         });
     }

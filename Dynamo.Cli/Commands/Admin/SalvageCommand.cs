@@ -5,6 +5,7 @@ using Dynamo.Cli.Local;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
+using Dynamo.Core.Access;
 using Dynamo.Core.Buckets;
 
 namespace Dynamo.Cli.Commands.Admin;

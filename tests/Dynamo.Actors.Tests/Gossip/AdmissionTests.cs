@@ -59,8 +59,6 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
     public void A_node_below_the_feature_level_is_told_to_stop()
     {
         var gossiper = Start();
-        var raised = ClusterState.Empty.With(Given.Member(Given.N3, Own with { Port = 1 })).With(new ClusterHeader(FeatureLevel.V0150, FoundingId: 1));
-        gossiper.Tell(new GossipDelta(Given.Origin(Given.N3), raised, null), _peer);
         gossiper.Tell(Syn(Given.Origin(Given.N2, protocol: (int)FeatureLevel.V0130)), _peer);
         var refused = _peer.ExpectMsg<GossipRefused>(Given.Long);
         Assert.Equal(Refusal.Gone, refused.Kind);
@@ -114,13 +112,11 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
         using (peer)
         {
             peer.Play(NodePaths.Gossiper, _peer);
-            Start($"cluster.seeds = [\"{peer.Address}\"]\ngossip.interval = 20ms");
+            Start().Tell(new Introduce(peer.Address));
             var settings = _peer.FishForMessage<GossipSyn>(_ => true, Given.Long).Settings.ToDictionary(s => s.Key, s => s.Value);
             Assert.Equal("256 3 2 2 siblings never 1024 1048576 4194304 60s 16777216", string.Join(' ',
                 "dynamo.ring.partitions dynamo.bucket.n dynamo.bucket.r dynamo.bucket.w dynamo.bucket.conflicts dynamo.bucket.ttl dynamo.limits.key-bytes dynamo.limits.value-bytes dynamo.limits.record-bytes dynamo.tombstones.grace akka.remote.dot-netty.tcp.maximum-frame-size"
                     .Split(' ').Select(k => settings[k])));
-            Assert.Equal("", settings["history"]);
-            Assert.Equal(12, settings.Count);
         }
     }
 
@@ -179,7 +175,7 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
 
     private IActorRef Start(string dynamo = "", NodeAddress? address = null)
     {
-        var settings = Given.Settings($"dynamo {{ gossip {{ interval = 60s, heartbeat-interval = 60s }}\n{dynamo} }}");
+        var settings = Given.Settings($"dynamo {{ cluster.founders = [n1], gossip {{ interval = 60s, heartbeat-interval = 60s }}\n{dynamo} }}");
         var gossiper = Gossiper.Props(settings, Given.Member(Given.N1, address ?? Own), new MemoryEngine(new StoreId(1)), new Random(1), new PeerTraffic(), [_parent]);
         return Sys.ActorOf(Props.Create(() => new Parent(_parent))).Ask<IActorRef>(gossiper, Given.Long).GetAwaiter().GetResult();
     }

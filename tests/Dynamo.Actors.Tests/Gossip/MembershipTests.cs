@@ -22,7 +22,7 @@ public sealed class MembershipTests : Akka.TestKit.Xunit2.TestKit
     private static readonly NodeAddress Nowhere = new("127.0.0.1", 1);
     private static readonly Origin N2 = Given.Origin(Given.N2);
     private readonly MemoryEngine _engine = new(new StoreId(1));
-    private readonly DynamoSettings _settings = Given.Settings("dynamo { cluster { founders = [n1], seeds = [\"127.0.0.1:1\"] }\n gossip { interval = 60s, heartbeat-interval = 60s } }");
+    private readonly DynamoSettings _settings = Given.Settings("dynamo { cluster { founders = [n1] }\n gossip { interval = 60s, heartbeat-interval = 60s } }");
     private readonly TestProbe _parent;
     private readonly TestProbe _peer;
 
@@ -45,7 +45,7 @@ public sealed class MembershipTests : Akka.TestKit.Xunit2.TestKit
     public void A_heartbeat_of_a_past_incarnation_is_answered_with_the_known_one()
     {
         var gossiper = Start();
-        gossiper.Tell(new GossipDelta(N2, Given.State(Given.Member(Given.N2, Nowhere, incarnation: 3)), null), _peer);
+        Hear(gossiper, Given.State(Given.Member(Given.N2, Nowhere, incarnation: 3)));
         gossiper.Tell(new Heartbeat(N2), _peer);
         Assert.Equal(3, _peer.ExpectMsg<GossipDelta>(Given.Long).Difference.Members[Given.N2].Incarnation);
     }
@@ -58,7 +58,7 @@ public sealed class MembershipTests : Akka.TestKit.Xunit2.TestKit
     internal void A_gone_node_is_told_so(MemberStatus status, string reason)
     {
         var gossiper = Start();
-        gossiper.Tell(new GossipDelta(N2, Given.State(Given.Member(Given.N2, Nowhere, 1, status)).WithRing(8, epoch: 2), null), _peer);
+        Hear(gossiper, Given.State(Given.Member(Given.N2, Nowhere, 1, status)).WithRing(8, epoch: 2));
         gossiper.Tell(new GossipSyn(N2, 0, [], []), _peer);
         var refused = _peer.ExpectMsg<GossipRefused>(Given.Long);
         Assert.Equal(Refusal.Gone, refused.Kind);
@@ -118,7 +118,7 @@ public sealed class MembershipTests : Akka.TestKit.Xunit2.TestKit
     {
         var gossiper = Start();
         var many = Given.State([.. Enumerable.Range(0, 5000).Select(i => Given.Member(new NodeId($"node-{i}"), Nowhere))]);
-        gossiper.Tell(new GossipDelta(N2, many, null), _peer);
+        Hear(gossiper, many);
         gossiper.Tell(new GossipSyn(N2, 0, [], []), _peer);
         var marks = _peer.ExpectMsg<GossipMarks>(Given.Long);
         Assert.NotNull(marks.Marks.UpTo);
@@ -150,11 +150,18 @@ public sealed class MembershipTests : Akka.TestKit.Xunit2.TestKit
 
     private IActorRef Start(string hocon = "")
     {
-        var settings = hocon.Length == 0 ? _settings : Given.Settings(hocon);
-        if (SavedState.Load(_engine, settings).Members.IsEmpty)
-            SavedState.SaveAsync(_engine, Given.State(Given.Member(Given.N1, Own)).WithRing(8));
+        var settings = hocon.Length == 0 ? _settings : Given.Settings($"dynamo.cluster.founders = [n1]\n{hocon}");
         var gossiper = Gossiper.Props(settings, Given.Member(Given.N1, Own), _engine, new Random(1), new PeerTraffic(), [_parent]);
         return Sys.ActorOf(Props.Create(() => new Parent(_parent))).Ask<IActorRef>(gossiper, Given.Long).GetAwaiter().GetResult();
+    }
+
+    // A difference counts only if it shows the cluster's id.
+    private void Hear(IActorRef gossiper, ClusterState difference)
+    {
+        var asker = CreateTestProbe();
+        gossiper.Tell(new DirectoryRequest(0), asker);
+        var header = asker.ExpectMsg<ClusterDirectory>(Given.Long).State.Header;
+        gossiper.Tell(new GossipDelta(N2, difference.With(header), null), _peer);
     }
 
     private ClusterView View() => _parent.FishForMessage<ViewChanged>(_ => true, Given.Long).View;

@@ -93,18 +93,6 @@ public sealed class NameConflictTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public async Task A_cluster_of_one_that_has_a_members_name_ends_when_it_meets_the_cluster()
-    {
-        await using var cluster = await TestCluster.StartAsync(3, new() { Hocon = Patient });
-        await using var admin = DynamoAdmin.Open();
-        var alone = cluster.StartSecond(Given.N1, new MemoryEngine(new StoreId(99)), "dynamo.cluster { founders = [n1], seeds = [] }");
-        await AwaitAsync(async () => (await admin.TryStatusAsync(AddressOf(alone), Limit)) is { RingEpoch: > 0 });
-        admin.Introduce(cluster.AddressOf(Given.N2), AddressOf(alone));
-        await AssertGoneAsync(cluster, alone);
-        await AssertKeptAsync(cluster, admin);
-    }
-
-    [Fact]
     public async Task Of_two_nodes_that_begin_together_with_one_name_and_no_other_member_exactly_one_ends()
     {
         await using var cluster = await TestCluster.StartAsync(1, new() { Hocon = "dynamo.bucket { n = 1, r = 1, w = 1 }" });
@@ -132,12 +120,6 @@ public sealed class NameConflictTests : Akka.TestKit.Xunit2.TestKit
                 async () => Assert.Equal(cluster.AddressOf(Given.N1), (await admin.ClusterAsync(cluster.AddressOf(node), Limit)).Find(Given.N1)!.Address), Limit, Given.Often);
         }
         Assert.All(cluster.Nodes, node => Assert.False(IsGone(cluster.SystemOf(node))));
-    }
-
-    private static NodeAddress AddressOf(ActorSystem system)
-    {
-        var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
-        return new NodeAddress(address.Host, address.Port!.Value);
     }
 
     private Task AwaitAsync(Func<Task<bool>> holds) => AwaitAssertAsync(async () => Assert.True(await holds()), Limit, Given.Often);

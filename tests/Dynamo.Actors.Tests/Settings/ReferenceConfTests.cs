@@ -86,6 +86,8 @@ public class ReferenceConfTests
         ["http.hostname"] = "0.0.0.0",
         ["http.port"] = "8100",
         ["http.max-connections"] = "1",
+        ["network.trusted"] = "on",
+        ["network.http-hosts"] = "[a.example]",
         ["http.shutdown-delay"] = "5s",
         ["http.tokens"] = "tokens",
         ["http.certificate.path"] = "node.pfx",

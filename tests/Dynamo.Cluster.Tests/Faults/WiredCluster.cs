@@ -67,6 +67,8 @@ internal sealed class WiredCluster : IDisposable
         if (Nodes[0].Program != Programs.Host) return;
         await using var own = admin is null ? DynamoAdmin.Open() : null;
         await (admin ?? own!).InitAsync(Nodes[0].Address, TimeSpan.FromMinutes(1));
+        // The application's certificate is not confined.
+        if (admin is not null) await admin.SetDenyByDefaultAsync(Nodes[0].Address, denies: false, TimeSpan.FromMinutes(1));
     }
 
     /// <summary>The lanes from a node to all others.</summary>

@@ -19,13 +19,14 @@ public sealed class TestAuthority : IDisposable
     }
 
     /// <param name="root">Makes this an intermediate authority. Its holders trust only the root.</param>
-    internal TestAuthority(string name, TestAuthority? root)
+    internal TestAuthority(string name, TestAuthority? root, string? usage = null)
     {
         _root = root ?? this;
         var request = new CertificateRequest($"CN={name}", _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, false, 0, critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        if (usage is not null) request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(usage)], critical: false));
         _own = root is null
             ? request.CreateSelfSigned(DateTimeOffset.UtcNow.AddYears(-2), DateTimeOffset.UtcNow.AddYears(1))
             : request.Create(root.Own, root.Own.NotBefore, root.Own.NotAfter, [1]).CopyWithPrivateKey(_key);

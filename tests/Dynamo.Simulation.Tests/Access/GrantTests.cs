@@ -7,6 +7,7 @@ using Dynamo.Core.Access;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
+using Dynamo.Simulation.Tests.Links;
 using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Access;
@@ -50,9 +51,10 @@ public sealed class GrantTests
     {
         using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
         var (admin, contact) = (run.Cluster.Admin("granter"), run.Nodes[0].Address);
-        run.Await(admin.SetDenyByDefaultAsync(contact, denies: true, Timeout));
         var tenant = run.Cluster.Client(Tenant.Name, resendsPuts: false);
         Assert.Empty(Buckets());
+        var refusal = run.Await(tenant.TryGetAsync(new("k", "a b"))).Error;
+        Assert.EndsWith($"dynamo admin grant {Tenant.Credential} read --bucket \"a b\"", refusal?.Message, StringComparison.Ordinal);
 
         run.Await(admin.GrantAsync(contact, Own with { Name = Workload.Plain }, Timeout));
         run.Pass(1);
@@ -102,6 +104,22 @@ public sealed class GrantTests
         if (cause is null) Assert.Null(found);
         else Assert.Contains(cause, found, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Linked_sites_compare_their_defaults() => TwoSites.Run(s =>
+    {
+        s.Link();
+        Assert.Empty(Compare());
+        s.Finish(s.West.Admin.SetDenyByDefaultAsync(s.West.Contact, denies: false, TwoSites.Limit));
+        Assert.Contains("is deny in east, and allow in west", Assert.Single(Compare()), StringComparison.Ordinal);
+
+        IReadOnlyList<string> Compare()
+        {
+            var warnings = s.East.Admin.CompareDefaultAccessAsync(s.East.Contact, TwoSites.Limit, default);
+            s.Finish(warnings);
+            return warnings.Result;
+        }
+    });
 
     [Fact]
     public void A_linked_site_warns_once_it_has_grants()

@@ -39,7 +39,7 @@ internal sealed class CommandStage
             Prepare = s => s.Cluster.Finish(s._admin.GrantAsync(s.Contact, ReadGrant, Timeout)),
         },
         ["grants --default"] = new(
-            s => s._admin.SetDenyByDefaultAsync(s.Contact, true, Timeout), state => GrantEntries.DeniesByDefault(state.Entries)),
+            s => s._admin.SetDenyByDefaultAsync(s.Contact, false, Timeout), state => !GrantEntries.DeniesByDefault(state.Entries)),
         ["join"] = new(s => s._admin.StageAsync(s.Contact, s.Nodes[3].Id, ChangeKind.Join, null, Timeout), IsStaged),
         ["leave"] = new(s => s._admin.LeaveAsync(s.Contact, s.Nodes[2].Id, Timeout), IsStaged),
         ["replace"] = new(s => s._admin.ReplaceAsync(s.Contact, s.Nodes[2].Id, s.Nodes[3].Id, Timeout), IsStaged),

@@ -1,4 +1,4 @@
-namespace Dynamo.Client;
+namespace Dynamo.Core.Access;
 
 /// <summary>Quotes an argument of a suggested command, so that the command can be pasted.</summary>
 internal static class ShellQuoting
