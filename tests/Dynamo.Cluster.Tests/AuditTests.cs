@@ -4,8 +4,9 @@ namespace Dynamo.Cluster.Tests;
 [Collection(Crowd.Nodes)]
 public sealed class AuditTests : IDisposable
 {
+    // In a cluster that exists, init changes nothing.
     private static readonly string[] ReadOnly =
-        ["ping", "status", "ring", "transfers", "hints", "verify", "plan", "buckets", "ready", "top", "salvage"];
+        ["ping", "status", "ring", "transfers", "hints", "verify", "plan", "buckets", "ready", "top", "salvage", "init"];
 
     /// <summary>In the order in which they run, with the start of the line that each must leave.</summary>
     private static readonly (string Command, string Line)[] Changes =

@@ -20,7 +20,7 @@ done
 
 start() { (cd "c$1" && exec ip netns exec "c$1" "${@:2}" >>log 2>&1) & }
 await() { local end=$((SECONDS + 90)); until "$@"; do [ $SECONDS -lt $end ]; sleep 0.3; done; }
-health() { curl -s --noproxy '*' "http://192.0.2.1$1:8100/health/ready" | grep -q "$2"; }
+health() { curl -sk --noproxy '*' "${scheme:-http}://192.0.2.1$1:8100/health/ready" | grep -q "$2"; }
 ready() { health "$1" '"ready"'; }
 outside() { unshare --mount sh -c 'mount --bind outside-hosts /etc/hosts && exec dynamo "$@" --timeout 30s' sh "$@"; }
 
@@ -36,6 +36,10 @@ pod() { start "$1" env "POD=dynamo-$1" DOMAIN=.shop.svc 'SECRET=a"b$c' sh ../pod
 admin() { outside admin "$@" --contact dynamo-0.dynamo.shop.svc:7100; }
 
 kubernetes() {
+  local scheme=https tls=$PWD/credentials/nodes/dynamo
+  dynamo credentials init
+  dynamo credentials issue node dynamo --host '*.dynamo.shop.svc'
+  export DYNAMO_TLS_CERTIFICATE=$tls/node.p12 DYNAMO_TLS_AUTHORITIES=$tls/authority.pem DYNAMO_HTTP_TOKENS=$tls/tokens
   for i in 0 1 2 3; do echo "192.0.2.1$i dynamo-$i.dynamo.shop.svc" | tee -a hosts >>outside-hosts; done
   pod 0
   await health 0 'waits for a cluster'
