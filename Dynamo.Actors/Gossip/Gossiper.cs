@@ -99,7 +99,7 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _addresses = new SavedAddresses(AdmittedPeers.Of(system).Contains, _mismatches.IsOfOtherCluster)
         {
             HasFormerName = settings.Storage.Rename is not null,
-            HasMoved = (past ?? _store.Opened.Copy?.Members.GetValueOrDefault(self.Id))?.Address != self.Address,
+            Saved = _store.Opened.Copy ?? saved,
         };
 
         _upkeep = new ClusterUpkeep(_own, _life, _levels, _rollCalls, settings, engine, _warnings, log);

@@ -18,8 +18,8 @@ internal sealed class SavedAddresses(Func<NodeAddress, bool> isAdmitted, Func<No
     /// <summary>The node is configured with its cluster's former name.</summary>
     public bool HasFormerName { get; init; }
 
-    /// <summary>The node's store knows it at another address, as that of a copy does at its first start.</summary>
-    public bool HasMoved { get; init; }
+    /// <summary>The cluster as the node's store knew it at the start. A copy's has the original's addresses.</summary>
+    public ClusterState Saved { get; init; } = ClusterState.Empty;
 
     /// <returns>True: other members are hidden than at the last call.</returns>
     public bool Update(ClusterView view)
@@ -47,9 +47,13 @@ internal sealed class SavedAddresses(Func<NodeAddress, bool> isAdmitted, Func<No
 
     private ImmutableArray<NodeId> Hidden(ClusterView view)
     {
-        var mayBeNewCopy = HasFormerName && HasMoved;
-        return [.. Unanswered(view).Where(member => mayBeNewCopy || isOfOtherCluster(member.Address)).Select(member => member.Id)];
+        var mayBeNewCopy = HasFormerName && view.State.Members.GetValueOrDefault(view.Self) is { } self && !IsAsSaved(self);
+        var inDoubt = Unanswered(view).Where(member => (mayBeNewCopy && IsAsSaved(member)) || isOfOtherCluster(member.Address));
+        return [.. inDoubt.Select(member => member.Id)];
     }
+
+    // The init of a clone gives its waiting members their new addresses, by which they must find themselves in the directory.
+    private bool IsAsSaved(Member member) => Saved.Members.GetValueOrDefault(member.Id)?.Address == member.Address;
 
     private IEnumerable<Member> Unanswered(ClusterView view) =>
         view.State.Present.Where(member => member.Id != view.Self && !isAdmitted(member.Address));

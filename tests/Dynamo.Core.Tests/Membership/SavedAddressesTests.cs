@@ -26,11 +26,26 @@ public sealed class SavedAddressesTests
         var addresses = new SavedAddresses(address => address.Port == 2, address => address.Port == 3)
         {
             HasFormerName = hasFormerName,
-            HasMoved = hasMoved,
+            Saved = hasMoved ? Given.State([MovedFrom(Members[0]), .. Members[1..]]) : state,
         };
 
         Assert.Equal(shown, string.Join(' ', addresses.Shown(view, hash: 0).View.State.Members.Keys));
         int[] asked = hasFormerName ? [3, 4, 9] : [];
         Assert.Equal(asked, addresses.ToAsk(view, [new("h", 1), new("h", 9)], Members[0].Address).Select(address => address.Port));
     }
+
+    [Fact]
+    public void A_new_clone_shows_the_members_that_have_new_addresses()
+    {
+        var view = new ClusterView(Members[0].Id, Given.State(Members).WithRing(8), []);
+        var addresses = new SavedAddresses(_ => false, _ => false)
+        {
+            HasFormerName = true,
+            Saved = Given.State([.. Members[..3].Select(MovedFrom), Members[3]]),
+        };
+
+        Assert.Equal("n1 n2 n3", string.Join(' ', addresses.Shown(view, hash: 0).View.State.Members.Keys));
+    }
+
+    private static Member MovedFrom(Member member) => Given.Member(member.Id, new NodeAddress("original", member.Address.Port));
 }
