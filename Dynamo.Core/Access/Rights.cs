@@ -39,7 +39,7 @@ internal sealed class Rights(string credential, Grant[] grants, string indexBuck
         || (bucket.StartsWith(prefix, StringComparison.Ordinal) && !bucket.StartsWith(IndexBucket.Prefix, StringComparison.Ordinal));
 
     private string Cure(AccessRight right, string name, GrantScope scope) =>
-        grants.Length > 0 ? "" : $", because it has no grant. To give it one: {new Grant(credential, right, name, scope).Command}";
+        grants.Length > 0 ? "" : $", because it has no grant. To give it one, with read or write: {new Grant(credential, right, name, scope).Command}";
 
     private string? SourceOf(string bucket, ReadOnlySpan<byte> key) =>
         bucket == indexBucket ? IndexBucket.SourceOf(key) : null;

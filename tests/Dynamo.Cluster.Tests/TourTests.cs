@@ -59,6 +59,7 @@ public sealed partial class TourTests : IDisposable
     private async Task StartFiveHostsAsync()
     {
         foreach (var command in (string[])["mkdir", "start()", "for", "export"]) await OnceAsync(command);
+        await UntilAsync("dynamo admin init", "cluster");
         await UntilAsync("dynamo admin status", @"epoch 1, .*(up +│ by all +│ +15[34] │.*){5}");
     }
 
