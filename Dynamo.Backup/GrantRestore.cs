@@ -13,7 +13,9 @@ internal sealed class GrantRestore(GrantKeeper keeper, BackupCatalog catalog, Ca
     /// <exception cref="BackupException">The cluster refuses the grants, so it would serve the data to everyone.</exception>
     public async Task<IReadOnlyList<string>> RunAsync(string name, Manifest backup, ClusterState cluster, CommandSteps steps)
     {
-        if (backup.Grants is null && backup.DeniesByDefault == GrantEntries.DeniesByDefault(cluster.Entries)) return [];
+        // A salvage does not know its cluster's default.
+        var changesDefault = !backup.IsSalvage && backup.DeniesByDefault != GrantEntries.DeniesByDefault(cluster.Entries);
+        if (backup.Grants is null && !changesDefault) return [];
         List<string> warnings = backup.Grants is null ? []
             : ["the backup has grants, and knows no revocation after the last backup: review 'dynamo admin grants'"];
         var grants = backup.Grants ?? [];
@@ -31,10 +33,13 @@ internal sealed class GrantRestore(GrantKeeper keeper, BackupCatalog catalog, Ca
                 warnings.Add($"later revocations may be missing: {e.Message}");
             }
         }
-        var change = new GrantChange([.. grants], backup.DeniesByDefault, IsRestore: true);
+        var change = new GrantChange([.. grants], changesDefault ? backup.DeniesByDefault : null, IsRestore: true);
         try
         {
-            warnings.AddRange((await keeper.ChangeAsync(_ => change)).Warnings);
+            var report = await keeper.ChangeAsync(_ => change);
+            warnings.AddRange(report.Warnings);
+            if (changesDefault && !report.DeniesByDefault)
+                warnings.Add("as in the backup, a client without a grant may now use every bucket: see 'dynamo admin grants'");
         }
         catch (DynamoBadRequestException e)
         {

@@ -17,7 +17,8 @@ internal sealed class StrangerGuard(HttpAudience audience, ImmutableArray<string
 
     private string? WhyNot(HttpRequest request)
     {
-        var (host, origin) = (request.Host, request.Headers.Origin.ToString());
+        // As it was sent, because request.Host decodes punycode.
+        var (host, origin) = (new HostString(request.Headers.Host.ToString()), request.Headers.Origin.ToString());
         if (origin.Length > 0 && !IsSameOrigin(origin, host)) return $"Origin: cross-origin requests from '{origin}' are not allowed";
         if (audience == HttpAudience.TokenHolders || TokenGuard.RoleFor(request.Path) == AccessRole.Nobody) return null;
         if (audience == HttpAudience.Nobody) return Exposure.OnlyHealth;

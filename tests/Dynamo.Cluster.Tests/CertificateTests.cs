@@ -29,6 +29,9 @@ public sealed class CertificateTests : IDisposable
         var tls = SettingsIn("credentials");
         await _node.StartAsync(tls);
 
+        var refused = await AsAsync("credentials/clients/shop", "put cart apple");
+        var grant = refused.Errors[refused.Errors.IndexOf("admin grant", StringComparison.Ordinal)..].Trim();
+        Assert.Equal(0, (await AsAsync("credentials/clients/ops", grant.Replace(" read ", " write ", StringComparison.Ordinal))).Status);
         Assert.Equal(0, (await AsAsync("credentials/clients/shop", "put cart apple")).Status);
         Assert.Equal("apple\n", (await AsAsync("credentials/clients/shop", "get cart")).Output);
         Assert.Equal(new Outcome(2, "", "dynamo: this certificate has the role client, but admin or node is required\n"), await AsAsync("credentials/clients/shop", "admin bucket shop --r 1"));
@@ -100,6 +103,8 @@ public sealed class CertificateTests : IDisposable
             $verify -purpose sslclient nodes/n1/certificate.pem clients/ops/certificate.pem
             cp nodes/n1/certificate.pem ../tls.crt
             cp authority.pem ../ca.crt
+            dynamo credentials token add admin scraper --folder . > ../token
+            cp tokens ..
             openssl pkcs12 -in nodes/n1/node.p12 -passin pass: -nocerts -nodes -out ../tls.key
             """);
 
@@ -119,6 +124,7 @@ public sealed class CertificateTests : IDisposable
             RevocationMode = X509RevocationMode.NoCheck,
         };
         using var http = new HttpClient(handler);
+        http.DefaultRequestHeaders.Authorization = new("Bearer", (await PasteAsync("cat token")).Trim());
         var metrics = await http.GetStringAsync(new Uri($"https://127.0.0.1:{port}/metrics"));
         Assert.Matches(@"\ndynamo_http_certificate_left_seconds\S* 17\d{4}\b", metrics);
     }
@@ -138,7 +144,10 @@ public sealed class CertificateTests : IDisposable
         using var west = new HostProcess();
         await Task.WhenAll(_node.StartAsync(ConfigOf("east")), west.StartAsync(ConfigOf("west")));
 
-        Assert.Equal(0, (await AsAsync("east/clients/ops", $"admin link {west.Address}")).Status);
+        Assert.Equal(0, (await AsAsync("east/clients/ops", "admin grants --default allow")).Status);
+        var linked = await AsAsync("east/clients/ops", $"admin link {west.Address}");
+        Assert.Equal(0, linked.Status);
+        Assert.Contains("is allow in east, and deny in west", linked.Errors, StringComparison.Ordinal);
         Assert.Equal(0, (await AsAsync("east/clients/shop", "put cart apple --wait-for all")).Status);
         var refused = await Task.WhenAll(
             AsAsync("west/clients/ops", "admin status --timeout 2s"), AsAsync("west/clients/shop", "get cart --timeout 2s"),

@@ -15,12 +15,11 @@ public sealed class DisasterTests : IDisposable
     public void Dispose() => _dynamo.Dispose();
 
     [Fact]
-    public async Task Volumes_come_back_and_a_lost_cluster_is_rebuilt()
+    public async Task One_volume_is_left_and_then_a_lost_cluster_is_rebuilt()
     {
         await FoundAsync();
         await ShellAsync("dynamo admin backup backups");
-        await RestartAsync("n1 n2 n3", "mv $data volume-$node");
-        await RestartAsync("n2", "rm -r $data; mv volume-$node $data");
+        await RestartAsync("n1 n3", "rm -r $data");
         await AwaitAsync("dynamo admin status", "acknowledged writes may be lost");
         await AwaitAsync("dynamo admin backup backups --keep 1", "pruning keeps the last backup from before");
         Assert.Equal(2, Directory.GetFiles(Path.Combine(_dynamo.Folder, "backups", "backups"), "2*.json").Length);
@@ -45,8 +44,8 @@ public sealed class DisasterTests : IDisposable
         await ReapAsync();
 
         var refused = await PasteAsync(RestartLines("n3", "rm -r $data; mv original-$node $data"));
-        Assert.Contains("node n3, on the other side of a recovery, did not rejoin", refused.Errors, StringComparison.Ordinal);
-        await AwaitAsync("dynamo admin status", "node n3 serves no requests", "dynamo admin salvage");
+        Assert.Contains("node n3 (is rejected by most of its ring", refused.Errors, StringComparison.Ordinal);
+        await AwaitAsync("dynamo admin status", "they are of different clusters", "is-a-copy");
         await RestartAsync("n3", Block("is-a-copy"));
 
         await AwaitAsync("dynamo get late --r 3; dynamo get since", "pear\nplum\n");
@@ -77,6 +76,7 @@ public sealed class DisasterTests : IDisposable
         await ShellAsync(printed[printed.IndexOf("dynamo admin restore", StringComparison.Ordinal)..]);
 
         Assert.Equal("apple\npear\n", await ShellAsync("dynamo get early; dynamo get late"));
+        Assert.Contains("may use no bucket", await ShellAsync("dynamo admin grants"), StringComparison.Ordinal);
     }
 
     [OldProgramsFact]

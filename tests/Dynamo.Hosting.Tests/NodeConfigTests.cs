@@ -57,6 +57,7 @@ public sealed class NodeConfigTests : IDisposable
     [InlineData("dynamo.cluster.seeds = [\"10.0.0.1:7100\"]", "hostname = '127.0.0.1' is a loopback address, but the seed 10.0.0.1:7100 is remote")]
     [InlineData("dynamo.cluster.seeds = [\"a:1\", zzz]", "dynamo.cluster.seeds = ['a:1', 'zzz']: expected host:port (got 'zzz')")]
     [InlineData("akka.remote.dot-netty.tcp.enable-ssl = on", "akka.remote.dot-netty.tcp.ssl.authorities is not set")]
+    [InlineData("akka.remote.enabled-transports = [akka.remote.dot-netty.tcp, other], other.hostname = a", "open to other machines")]
     [InlineData("dynamo.network.http-hosts = [\"a.example:80\"]", "expected host names, without a scheme, a port or a wildcard")]
     [InlineData("dynamo.node { weight = 1 },, a = 1", "1:28: unexpected ','")]
     public void An_error_is_reported_after_the_files_name(string text, string said)

@@ -170,11 +170,12 @@ public sealed class KeyTests(HttpNode node) : IClassFixture<HttpNode>
     [Fact]
     public async Task Health_and_listed_names_are_exempt_from_the_host_check()
     {
-        var listed = new HttpNode("dynamo.network.http-hosts = [\"Balancer.example\"]");
+        var listed = new HttpNode("dynamo.network.http-hosts = [\"Balancer.example\", xn--mnchen-3ya.example]");
         await listed.InitializeAsync();
         try
         {
             Assert.Equal(200, (await listed.SendAsync("GET", "/admin/ring", null, ("Host", "balancer.example:80"))).Status);
+            Assert.Equal(200, (await listed.SendAsync("GET", "/admin/ring", null, ("Host", "xn--mnchen-3ya.example"))).Status);
             Assert.Equal(200, (await listed.SendAsync("GET", "/health/live", null, ("Host", "other.example"))).Status);
             var refused = await listed.SendAsync("GET", "/admin/ring", null, ("Host", "balancer.example.other.example"));
             HttpNode.AssertProblem(refused, 403, "dynamo.network.http-hosts");
