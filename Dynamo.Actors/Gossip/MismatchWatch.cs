@@ -43,6 +43,12 @@ internal sealed class MismatchWatch(
         if (!_mismatches.Contains(address)) _admitted.Add(address);
     }
 
+    /// <summary>The node at the address waits for a cluster, so it belongs to no other, and must find itself in this one.</summary>
+    public void Waits(NodeAddress address)
+    {
+        if (_mismatches.Admit(address, comparedSettings: true)) Publish();
+    }
+
     public void RoundBegan()
     {
         if (_mismatches.IsEmpty) return;

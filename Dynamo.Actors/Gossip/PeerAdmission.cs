@@ -93,6 +93,7 @@ internal sealed class PeerAdmission(
     {
         var isWaiting = gossip is GossipSyn opening && ClusterId.IsWaiting(opening.Settings);
         if (gossip is GossipSyn && at is { } caller) search.CalledBy(gossip.From.Node, caller, isWaiting);
+        if (isWaiting && at is { } waiting) mismatches.Waits(waiting);
         return !isWaiting && search.Admits(at);
     }
 

@@ -10,7 +10,7 @@ internal static class Readiness
     public static string? WhyNot(NodeStatus status) => status switch
     {
         { RingEpoch: 0 } when status.Warnings.Any(w => w.StartsWith(Mismatches.Warning, StringComparison.Ordinal)) =>
-            $"is {Mismatches.Warning}: its log names the setting that differs",
+            $"is {Mismatches.Warning}: its log says why",
         { RingEpoch: 0 } when WhyWaiting(status) is { } waiting => waiting,
         { RingEpoch: 0 } => "has no ring yet, or is confirming its membership",
         { IsDraining: true } => "is drained",

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Core.Access;
@@ -7,12 +8,11 @@ namespace Dynamo.Core.Access;
 /// <summary>Finds grants and revocations that are valid, but probably do not have the intended effect.</summary>
 internal static class GrantSlips
 {
-    public const string DefaultKey = "grants.default";
-
     private const int MaxWarnings = 5;
 
     /// <summary>The default as a setting, in the profile that a site shows to linked ones.</summary>
-    public static AgreedSetting DefaultOf(TaggedEntries entries) => new(DefaultKey, GrantEntries.DeniesByDefault(entries) ? "deny" : "allow");
+    public static AgreedSetting DefaultOf(TaggedEntries entries) =>
+        new(Linking.DefaultAccessKey, GrantEntries.DeniesByDefault(entries) ? "deny" : "allow");
 
     /// <returns>Null: the two linked sites have the same default, or the peer does not tell.</returns>
     public static string? OfDefaults(string site, TaggedEntries own, string peer, ImmutableArray<AgreedSetting> theirs) =>

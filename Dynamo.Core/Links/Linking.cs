@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Dynamo.Core.Access;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
@@ -25,9 +24,12 @@ internal sealed record ClusterProfile(
 /// <summary>An operator's changes of the links. Refusals are <see cref="LinkException"/>s.</summary>
 internal static class Linking
 {
+    /// <summary>The setting of a profile that says whether the site refuses clients without a grant.</summary>
+    public const string DefaultAccessKey = "grants.default";
+
     private const int MaxContacts = 32;
 
-    private static readonly string[] LocalSettings = ["dynamo.bucket.n", "dynamo.bucket.r", "dynamo.bucket.w", GrantSlips.DefaultKey];
+    private static readonly string[] LocalSettings = ["dynamo.bucket.n", "dynamo.bucket.r", "dynamo.bucket.w", DefaultAccessKey];
 
     public static ImmutableArray<NodeAddress> ContactsOf(ClusterState state) =>
         [.. state.Present.Where(m => m.Status == MemberStatus.Up).Select(m => m.Address).Take(MaxContacts)];

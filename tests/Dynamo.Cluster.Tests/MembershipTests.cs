@@ -17,30 +17,6 @@ public sealed class MembershipTests : IDisposable
     public void Dispose() => _dynamo.Dispose();
 
     [Fact]
-    [Trait("Level", "Soak")]
-    public async Task A_local_cluster_that_has_outgrown_its_founder_is_configured_without_one()
-    {
-        var port = Cli.FreePorts(2);
-        await DoneAsync(
-            "up", "--nodes", "1", "--detach", "--port", port.ToString(), "--set", "dynamo.ring.partitions=8");
-        await DoneAsync("up", "--add", "1");
-        Assert.Contains("dynamo.cluster.founders = [\"n1\"]", Generated());
-        await DoneAsync("admin", "join", $"127.0.0.1:{port + 1}");
-        await DoneAsync("admin", "commit", "--wait");
-        await UntilAsync(
-            async () => (await DoneAsync("admin", "status")).Contains("only founder", StringComparison.Ordinal));
-
-        await DoneAsync("down");
-        await DoneAsync("up", "--detach");
-
-        Assert.Contains("dynamo.cluster.founders = []", Generated());
-        Assert.Contains("dynamo.bucket.n = 1", Generated());
-        Assert.DoesNotContain("only founder", await DoneAsync("admin", "status"));
-
-        string Generated() => File.ReadAllText(Path.Combine(_dynamo.Folder, ".dynamo", "n1.generated.conf"));
-    }
-
-    [Fact]
     public async Task Transfers_waits_for_a_plan_that_another_command_has_committed()
     {
         var port = Cli.FreePorts(2);

@@ -1,5 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.Disasters;
@@ -66,6 +67,21 @@ public sealed class InitTests
     });
 
     [Fact]
+    public void A_node_that_had_a_disk_of_another_cluster_joins_at_once_when_it_is_empty() => OwnThread.Run(() =>
+    {
+        using var cluster = new SimCluster(new SimWorld(1), new(Nodes: 3));
+        cluster.AwaitFounding();
+        var strangers = cluster.Nodes.Skip(1).ToArray();
+        foreach (var overrides in new[] { "dynamo.cluster { founders = [], seeds = [] }", "" })
+        {
+            foreach (var node in strangers) node.Overrides = overrides;
+            foreach (var node in strangers) cluster.StartEmpty(node);
+            cluster.World.RunFor(TimeSpan.FromSeconds(10));
+            Assert.All(strangers, node => Assert.Equal(overrides == "", node.ClusterId == cluster.Nodes[0].ClusterId));
+        }
+    });
+
+    [Fact]
     public void Nodes_in_memory_found_a_cluster_by_themselves() => OwnThread.Run(() =>
     {
         using var cluster = new SimCluster(new SimWorld(1), new(Nodes: 3) { IsVolatile = true });
@@ -90,7 +106,7 @@ public sealed class InitTests
 
         cluster.SwapDisks([lone], node => node.Overrides = "");
         cluster.World.RunFor(TimeSpan.FromSeconds(5));
-        cluster.Finish(admin.JoinAsync(lone.Address, other.Address, Limit));
+        Assert.Equal(1, cluster.Run(admin.StageAsync(lone.Address, other.Id, ChangeKind.Join, by: null, Limit), Limit));
     });
 
     [Theory]
