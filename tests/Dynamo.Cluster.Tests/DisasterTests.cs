@@ -27,7 +27,7 @@ public sealed class DisasterTests : IDisposable
         Assert.Equal("apple\n", await ShellAsync("dynamo get early"));
 
         await RestartAsync("n1 n2 n3", "rm -r $data");
-        await ShellAsync(Block("--dry-run"));
+        await ShellAsync(Block("admin restore"));
         Assert.Equal("apple\n", await ShellAsync("dynamo get early"));
     }
 
@@ -45,7 +45,7 @@ public sealed class DisasterTests : IDisposable
 
         var refused = await PasteAsync(RestartLines("n3", "rm -r $data; mv original-$node $data"));
         Assert.Contains("node n3 (is rejected by most of its ring", refused.Errors, StringComparison.Ordinal);
-        await AwaitAsync("dynamo admin status", "they are of different clusters", "is-a-copy");
+        await AwaitAsync("dynamo admin status", "the contacts belong to different clusters");
         await RestartAsync("n3", Block("is-a-copy"));
 
         await AwaitAsync("dynamo get late --r 3; dynamo get since", "pear\nplum\n");
@@ -94,7 +94,7 @@ public sealed class DisasterTests : IDisposable
         await ShellAsync("dynamo admin old-records n2 --discard; dynamo admin backup backups --keep 1");
         Assert.Single(Directory.GetFiles(Path.Combine(_dynamo.Folder, "backups", "backups"), "2*.json"));
         await RestartAsync("n1 n2 n3", "rm -r $data");
-        await ShellAsync(Block("--dry-run"));
+        await ShellAsync(Block("admin restore"));
         Assert.Equal("fig\npear\n", await ShellAsync("dynamo get early; dynamo get late"));
     }
 
