@@ -144,7 +144,7 @@ public sealed class NodeInHostTests : IDisposable
 
     [Theory]
     [InlineData("byte-order = x", "byte-order is \"x\", must be little-endian or big-endian")]
-    [InlineData("enable-ssl = on\nakka.remote.dot-netty.tcp.ssl.certificate.path = /nowhere/node.pfx", "/nowhere/node.pfx")]
+    [InlineData("enable-ssl = on\nakka.remote.dot-netty.tcp.ssl.authorities = /nowhere/ca.pem", "/nowhere/ca.pem")]
     public async Task A_bad_setting_of_the_transport_fails_the_start_and_is_named(string setting, string said)
     {
         var message = await FailureAsync($"{Hocon(0)}\nakka.remote.dot-netty.tcp.{setting}");

@@ -289,5 +289,5 @@ public sealed class GossiperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
 
     private static Origin N2Of(string cluster) => Given.Origin(Given.N2, cluster: cluster);
 
-    private static ulong HashOf(ViewChanged changed) => GossipDigest.HashOf(changed.View.State);
+    private static ulong HashOf(ViewChanged changed) => changed.StateHash ^ changed.View.State.Entries.Hash;
 }
