@@ -28,7 +28,8 @@ internal sealed class ClusterSearch(
     private readonly Dictionary<NodeAddress, (NodeId Node, bool IsWaiting, int Round)> _callers = [];
 
     private Joining _joining = new(
-        own.Self.Id, own.Self.Address, settings.Cluster.Seeds, settings.Cluster.Founders.Contains(own.Self.Id), store.Copy is not null);
+        own.Self.Id, own.Self.Address, settings.Cluster.Seeds, settings.Cluster.Founders.Contains(own.Self.Id), store.Copy,
+        settings.Bucket);
 
     private ClusterSighting? _chosen;
     private string _logged = "";

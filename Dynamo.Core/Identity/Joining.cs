@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -6,8 +7,10 @@ namespace Dynamo.Core.Identity;
 
 /// <summary>Decides which cluster a node without an id joins (docs/decisions/identity.md).</summary>
 /// <param name="Seeds">They may include the node's own address.</param>
-/// <param name="IsCopy">The store has another history's records, so it joins only a cluster that has its name.</param>
-internal sealed record Joining(NodeId Self, NodeAddress Address, ImmutableArray<NodeAddress> Seeds, bool IsFounder, bool IsCopy)
+/// <param name="Copy">The state of a store with another history's records. It joins only a cluster that has its name.</param>
+/// <param name="Defaults">The options of a bucket that has none of its own.</param>
+internal sealed record Joining(
+    NodeId Self, NodeAddress Address, ImmutableArray<NodeAddress> Seeds, bool IsFounder, ClusterState? Copy, BucketOptions Defaults)
 {
     /// <summary>Begins the status warning of such a node.</summary>
     public const string Warning = "waits for a cluster";
@@ -36,7 +39,7 @@ internal sealed record Joining(NodeId Self, NodeAddress Address, ImmutableArray<
     }
 
     /// <summary>The node's status warning, with the cures.</summary>
-    public string Explain(string reason) => IsCopy
+    public string Explain(string reason) => Copy is not null
         ? $"{Warning}: {reason}. Its store is a copy, so start a cluster that has a node {Self}, or run '{FromCopies}'"
         : $"{Warning}: {reason}. If it has had data, mount its volume. Otherwise correct dynamo.cluster.seeds, or create "
             + "a new cluster with 'dynamo admin init'";
@@ -47,7 +50,8 @@ internal sealed record Joining(NodeId Self, NodeAddress Address, ImmutableArray<
     private string? WhyNot(ClusterSighting cluster)
     {
         var hasName = cluster.State.Members.ContainsKey(Self) || cluster.State.Ring.Standings.ContainsKey(Self);
-        if (IsCopy && !hasName) return $"the cluster {cluster} has no node {Self}";
+        if (Copy is not null && !hasName) return $"the cluster {cluster} has no node {Self}";
+        if (Copy is not null && StoreCopy.WhyLosesSiblings(Copy, cluster.State, Defaults) is { } loss) return loss;
         if (!(IsFounder || hasName) || ListsSelf(cluster) || cluster.ListsMost(Seeds)) return null;
         return $"the cluster {cluster} has neither a node {Self} at {Address} nor most of the seeds";
     }

@@ -1,3 +1,4 @@
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Tombstones;
 
@@ -27,6 +28,21 @@ internal static class StoreCopy
         Site = copy.Site,
         Entries = Without(copy.Entries, Enum.GetValues<EntryTag>().Except(OfData)),
     };
+
+    /// <summary>The merge of two conflict modes keeps one, and last-write-wins would drop the other side's siblings.</summary>
+    /// <returns>Null: each bucket has the same mode in both.</returns>
+    public static string? WhyLosesSiblings(ClusterState copy, ClusterState cluster, BucketOptions defaults)
+    {
+        foreach (var bucket in copy.BucketTable.Entries.Keys.Union(cluster.BucketTable.Entries.Keys))
+        {
+            var own = ConflictWords.Of(copy.OptionsOf(bucket, defaults).Conflicts);
+            var live = ConflictWords.Of(cluster.OptionsOf(bucket, defaults).Conflicts);
+            if (own == live) continue;
+            return $"bucket {bucket} has the conflict mode {own} in its store and {live} in the cluster, so a join could drop "
+                + $"siblings. To join all the same, run 'dynamo admin bucket {bucket} --conflicts {own}'";
+        }
+        return null;
+    }
 
     /// <summary>The state from which a cluster with a new id goes on.</summary>
     public static ClusterState WithId(ClusterState copy, long id) => copy with

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -94,7 +95,8 @@ public sealed class IdentityModelTests
                 : world.With(at, node with { Reports = node.Reports.Clear() });
         }
 
-        var joining = new Joining(Founders[at], Clusters.MemberAt(Names[at]).Address, seeds, IsFounder: true, node.Copy is not null);
+        var joining = new Joining(
+            Founders[at], Clusters.MemberAt(Names[at]).Address, seeds, IsFounder: true, node.Copy, BucketOptions.Default);
         foreach (var responders in (int[][])[others, others[..1], others[1..]])
         {
             if (joining.Choose([.. responders.Select(other => SightingOf(world, other))], isLate: true).Cluster is { } chosen)

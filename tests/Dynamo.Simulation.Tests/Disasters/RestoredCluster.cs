@@ -56,16 +56,21 @@ internal sealed class RestoredCluster
         Site.Cluster.Start(node);
     }
 
+    public void StartOnMarkedVolume(SimNode node)
+    {
+        Site.Cluster.Kill(node, losesTail: false);
+        _volumes[node]();
+        node.Disk.Copy(isMarked: true)();
+        Site.Cluster.Start(node);
+        Site.Wait(12);
+    }
+
     /// <summary>The volume is marked as a copy, so that the restored cluster takes it.</summary>
     public void PutVolumeBack(SimNode node)
     {
         var cluster = Site.Cluster;
         var ring = cluster.Members.First(other => other != node).State.Ring;
-        cluster.Kill(node, losesTail: false);
-        _volumes[node]();
-        node.Disk.Copy(isMarked: true)();
-        cluster.Start(node);
-        Site.Wait(12);
+        StartOnMarkedVolume(node);
         Site.Ledger.Demand(
             Rule.RecoveryHolds, cluster.Members.All(member => member.State.Ring.To.HasOwnersOf(ring.To)),
             $"the original disk of {node.Id} gave the restored cluster its ring");

@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
@@ -52,6 +53,26 @@ public sealed class RestoredClusterTests
         Assert.All(cluster.Members.Where(node => node != old), node => Assert.True(node.Engine!.Gaps.IsEmpty));
         Assert.Contains(site.Look(), key => key.IsReadable);
     }, restartsBeforeLoss: 3);
+
+    [Fact]
+    public void A_marked_volume_waits_while_a_bucket_has_another_conflict_mode() => Run((restored, site) =>
+    {
+        var (cluster, node) = (site.Cluster, site.Cluster.Nodes[2]);
+        SetMode(ConflictMode.LastWriteWins);
+
+        restored.StartOnMarkedVolume(node);
+
+        Assert.Null(node.ClusterId);
+        Assert.Contains("dynamo admin bucket carts --conflicts siblings", restored.Operator.Status, StringComparison.Ordinal);
+
+        SetMode(ConflictMode.Siblings);
+        site.Wait(12);
+
+        Assert.Equal(cluster.Nodes[0].ClusterId, node.ClusterId);
+
+        void SetMode(ConflictMode mode) => cluster.Finish(restored.Operator.Admin.SetBucketAsync(
+            cluster.Nodes[0].Address, "carts", BucketOptions.Default with { Conflicts = mode }, TimeSpan.FromSeconds(5)));
+    });
 
     private static void Run(Action<RestoredCluster, DisasterSite> test, int restartsBeforeLoss = 0) => OwnThread.Run(() =>
     {
