@@ -24,6 +24,9 @@ internal sealed class ClientClock(ActorSystem? system, CancellationToken closed 
     /// <summary>Monotonic.</summary>
     public TimeSpan Now => system?.Scheduler.MonotonicClock ?? Stopwatch.GetElapsedTime(0);
 
+    /// <summary>The wall clock, for times that other processes read.</summary>
+    public DateTimeOffset UtcNow => system?.Scheduler.Now ?? DateTimeOffset.UtcNow;
+
     public static ClientClock Of(IDynamoClient client) => (client as DynamoClient)?.Clock ?? Real;
 
     /// <exception cref="ObjectDisposedException">The client was closed.</exception>

@@ -116,6 +116,10 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     /// <summary>Another implementation is taken to have the default timeout.</summary>
     internal static TimeSpan TimeoutOf(IDynamoClient client) => (client as DynamoClient)?.Timeout ?? new DynamoClientOptions().Timeout;
 
+    /// <summary>A random number other than 0. A real client's source is seeded in simulations.</summary>
+    internal static ulong NewIdOf(IDynamoClient client) =>
+        (client as DynamoClient)?.NextWriteId() ?? (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+
     internal ILoggerFactory Loggers => _options.Loggers;
 
     internal ClientClock Clock { get; }

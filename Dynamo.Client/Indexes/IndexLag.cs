@@ -1,5 +1,3 @@
-using System.Diagnostics.Metrics;
-using System.Runtime.CompilerServices;
 using Dynamo.Client.Telemetry;
 
 namespace Dynamo.Client.Indexes;
@@ -7,14 +5,11 @@ namespace Dynamo.Client.Indexes;
 /// <summary>The time since a running follower was caught up. It is a metric until it is disposed.</summary>
 internal sealed class IndexLag : IDisposable
 {
-    private static readonly ConditionalWeakTable<IndexLag, KeyValuePair<string, object?>[]> Running = [];
+    private static readonly LagGauge<IndexLag> Running = new(
+        "dynamo.client.index.lag", "Time since this instance's follower of a secondary index was caught up.", lag => lag.Value);
 
     private readonly DynamoClient _client;
     private long _caughtUpTicks;
-
-    static IndexLag() => MeasuredRequest.Meter.CreateObservableGauge(
-        "dynamo.client.index.lag", () => Running.Select(lag => new Measurement<double>(lag.Key.Value.TotalSeconds, lag.Value)),
-        "s", "Time since this instance's follower of a secondary index was caught up.");
 
     public IndexLag(DynamoClient client, string bucket, string index, int version)
     {

@@ -86,6 +86,12 @@ public static class DynamoSchema
             .RunAsync([.. services.GetServices<DeclaredBucket>()]);
     }
 
+    internal static List<DeclaredBucket> DeclaredIn(IServiceCollection services) =>
+    [
+        .. services.Where(service => service.ServiceType == typeof(DeclaredBucket))
+            .Select(service => (DeclaredBucket)service.ImplementationInstance!),
+    ];
+
     private static void Declare(
         IServiceCollection services, string name, BucketNeeds needs, Type? valueType, StoredNames? storedNames,
         bool lacksResolver)
@@ -93,8 +99,7 @@ public static class DynamoSchema
         ArgumentNullException.ThrowIfNull(name);
         if (needs.WhyInvalid(name) is { } reason)
             throw new ArgumentException($"bucket {name}: {reason}", nameof(needs));
-        var declared = services.Where(service => service.ServiceType == typeof(DeclaredBucket))
-            .Select(service => (DeclaredBucket)service.ImplementationInstance!).ToList();
+        var declared = DeclaredIn(services);
         // A second typed bucket would replace the first, and with it the requirement of a linearizable bucket.
         if (declared.Exists(bucket => bucket.Name == name))
             throw new ArgumentException($"bucket {name} is declared twice", nameof(name));

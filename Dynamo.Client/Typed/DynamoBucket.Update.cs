@@ -5,8 +5,10 @@ namespace Dynamo.Client.Typed;
 public sealed partial class DynamoBucket<T>
 {
     /// <summary>Reads a key, changes its value, and writes it with a conditional put.</summary>
+    /// <remarks>The condition also gets the settings of the update's turn, for requests of its own.</remarks>
     private sealed class Update(
-        DynamoBucket<T> bucket, string key, Func<Versioned<T>, bool> condition, Func<T?, T> mutate, bool keepsTtl)
+        DynamoBucket<T> bucket, string key, Func<Versioned<T>, RequestSettings, ValueTask<bool>> condition, Func<T?, T> mutate,
+        bool keepsTtl)
     {
         private readonly IDynamoClient _client = bucket._client;
         private readonly ClientClock _clock = ClientClock.Of(bucket._client);
@@ -36,11 +38,12 @@ public sealed partial class DynamoBucket<T>
             var read = RequestSettings.Fresh(bucket.WithDemand(settings));
             var got = await _client.GetAsync(_key, read, cancellation).ConfigureAwait(false);
             var current = bucket.Resolved(key, got);
-            if (!condition(current)) return new(new UpdateOutcome<T>(isWritten: false, current), null);
+            if (!await condition(current, settings).ConfigureAwait(false))
+                return new(new UpdateOutcome<T>(isWritten: false, current), null);
             if (WhyHides(got) is { } reason) throw new NotSupportedException($"{bucket.Subject(key)}: {reason}");
             var next = mutate(current.Value);
             var elapsed = _clock.Now - started;
-            if (KeptMetadata.RemainingTtl(got) is { } remaining && remaining <= elapsed)
+            if (current.Ttl <= elapsed)
                 return new(null, new DynamoConditionException("the value has expired since it was read", got.Context));
             var write = KeptMetadata.WithContent(settings, got.Metadata);
             write = KeptMetadata.WithExpiry(write, got, keepsTtl, elapsed);
@@ -55,7 +58,12 @@ public sealed partial class DynamoBucket<T>
             T value, DynamoContext context, RequestSettings settings, CancellationToken cancellation)
         {
             var put = await bucket.PutIfUnchangedAsync(key, value, context, settings, cancellation).ConfigureAwait(false);
-            return new(isWritten: true, new Versioned<T>(true, value, put.Context, 1));
+            var ttl = KeptMetadata.TtlAfter(settings, BucketTtl());
+            return new(isWritten: true, new Versioned<T>(true, value, put.Context, 1) { Ttl = ttl });
         }
+
+        private TimeSpan BucketTtl() => _client is DynamoClient { KnownDirectory: { } cluster }
+            ? TimeSpan.FromMilliseconds(cluster.State.OptionsOf(bucket.Name, cluster.Defaults).TtlMs)
+            : TimeSpan.Zero;
     }
 }

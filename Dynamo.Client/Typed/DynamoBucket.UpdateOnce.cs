@@ -31,6 +31,7 @@ public sealed partial class DynamoBucket<T>
     /// <exception cref="DynamoException">
     /// The time is over, or a request was rejected. Repeat the call with the same id while the log would remember it.
     /// </exception>
+    /// <exception cref="DynamoBadRequestException">The document has a <see cref="Ledger"/>.</exception>
     /// <exception cref="NotSupportedException">The stored document would lack the log.</exception>
     public async Task<OperationOutcome<T>> UpdateOnceAsync(
         string key, string operationId, OperationLogMember<T> log, Func<T?, bool> condition, Func<T?, T> change,
@@ -41,59 +42,87 @@ public sealed partial class DynamoBucket<T>
         ArgumentNullException.ThrowIfNull(log);
         ArgumentNullException.ThrowIfNull(condition);
         ArgumentNullException.ThrowIfNull(change);
-        var limit = retryFor ?? TimeSpan.FromMinutes(1);
-        ArgumentOutOfRangeException.ThrowIfLessThan(limit, TimeSpan.Zero, nameof(retryFor));
         if (settings?.Ttl is not null && keepsTtl is null)
         {
             throw new ArgumentException(
                 "the settings name a TTL: pass keepsTtl: false to apply it, or keepsTtl: true to apply it only to a new value",
                 nameof(keepsTtl));
         }
-        var operation = new Operation(RequireLinearizable(), key, operationId, log, condition, change);
-        return await operation.RunAsync(limit, settings, keepsTtl ?? true, cancellation).ConfigureAwait(false);
+        var operation = new LoggedOperation<T>(RequireLinearizable(), key, operationId, log, condition, change);
+        return await operation.ApplyAsync(retryFor, settings, keepsTtl ?? true, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>One call of <see cref="UpdateOnceAsync"/>.</summary>
-    private sealed class Operation(
-        DynamoBucket<T> bucket, string key, string id, OperationLogMember<T> member, Func<T?, bool> condition,
-        Func<T?, T> change)
+    /// <summary>A document with a ledger, whose <c>UpdateOnceAsync</c> changes both together and exactly once.</summary>
+    /// <remarks>It sends no request, and may be called for each operation. See docs/use/repeatable-updates.md.</remarks>
+    /// <param name="key">The document's key. The bucket must be linearizable.</param>
+    /// <param name="lines">A collection in an ordinary bucket, which holds nothing but this document's lines.</param>
+    /// <param name="getLog">Returns a document's log, or null if it has none yet.</param>
+    /// <param name="setLog">Returns the document with the given log.</param>
+    /// <typeparam name="TLine">The type of the lines.</typeparam>
+    public DynamoLedger<T, TLine> Ledger<TLine>(
+        string key, DynamoCollection<TLine> lines, Func<T, OperationLog?> getLog, Func<T, OperationLog, T> setLog) =>
+        new(RequireLinearizable(), NotNull.Of(key), NotNull.Of(lines), new(NotNull.Of(getLog), NotNull.Of(setLog)));
+
+    /// <summary>An update that goes on through outages and unknown outcomes. Its subclass decides after each get.</summary>
+    /// <param name="bucket">Requires the option linearizable.</param>
+    /// <param name="key">The document's key.</param>
+    /// <param name="name">Names the operation in messages.</param>
+    internal abstract class Operation(DynamoBucket<T> bucket, string key, string name)
     {
         // TimeSpan.MaxValue would overflow the deadline.
         private static readonly TimeSpan Endless = TimeSpan.MaxValue / 2;
-        private readonly ClientClock _clock = ClientClock.Of(bucket._client);
 
-        // The latest put, and whether it may have taken effect or may still do so.
-        private OperationAttempt<T>? _attempt;
-        private bool _isInDoubt;
+        protected DynamoBucket<T> Bucket => bucket;
 
-        // Whether a get has lacked the id, and the log of the latest such get.
-        private bool _hasRead;
-        private OperationLog? _readLog;
+        protected string Key => key;
 
-        // Why the last get has led to no put.
-        private bool _wasApplied;
-        private string? _whyUnknown;
+        protected ClientClock Clock { get; } = ClientClock.Of(bucket._client);
 
-        private string Unknown => $"the outcome of the operation {id} on {bucket.Subject(key)} is unknown";
+        /// <summary>The latest put.</summary>
+        protected OperationAttempt<T>? Attempt { get; private set; }
 
-        public async Task<OperationOutcome<T>> RunAsync(
-            TimeSpan retryFor, RequestSettings? settings, bool keepsTtl, CancellationToken cancellation)
+        /// <summary>Whether that put may have taken effect, or may still do so.</summary>
+        protected bool IsInDoubt { get; set; }
+
+        protected string Unknown => $"the outcome of {name} on {bucket.Subject(key)} is unknown";
+
+        /// <param name="current">The result of a get.</param>
+        /// <param name="turn">The settings of the requests in the key's turn.</param>
+        /// <returns>True: <see cref="Attempt"/> is put. False: the call ends without a further put.</returns>
+        protected abstract ValueTask<bool> DecideAsync(Versioned<T> current, RequestSettings turn);
+
+        /// <summary>Makes the next <see cref="Attempt"/>.</summary>
+        /// <exception cref="NotSupportedException">The stored document would lack the log.</exception>
+        protected void Prepare(Versioned<T> basis, T value, OperationLog log, LogAccess<T> member)
         {
-            var retry = new Retry(_clock, cancellation) { Limit = retryFor };
-            var deadline = _clock.Now + (retryFor < Endless ? retryFor : Endless);
-            var tries = new Update(bucket, key, PreparePut, _ => _attempt!.Value, keepsTtl);
-            UpdateOutcome<T> update;
+            var next = member.Set(value, log);
+            // Without the log, every repetition would apply the change again.
+            if (!log.IsStoredAs(member.Get(bucket._codec.Decode(bucket.Encoded(next)))))
+            {
+                throw new NotSupportedException(
+                    $"the write would lose the operation log of {bucket.Subject(key)}: its two functions must get and "
+                    + "set one member, and the codec must store that member with System.Text.Json");
+            }
+            Attempt = new(basis, next, log, Clock.Now);
+            IsInDoubt = false;
+        }
+
+        protected async Task<UpdateOutcome<T>> RunAsync(
+            TimeSpan? retryFor, RequestSettings? settings, bool keepsTtl, CancellationToken cancellation)
+        {
+            var limit = retryFor ?? TimeSpan.FromMinutes(1);
+            ArgumentOutOfRangeException.ThrowIfLessThan(limit, TimeSpan.Zero, nameof(retryFor));
+            var retry = new Retry(Clock, cancellation) { Limit = limit };
+            var deadline = Clock.Now + (limit < Endless ? limit : Endless);
+            var tries = new Update(bucket, key, DecideAsync, _ => Attempt!.Value, keepsTtl);
             try
             {
-                update = await retry.RunAsync(() => UpdateAsync(tries, settings, deadline, cancellation)).ConfigureAwait(false);
+                return await retry.RunAsync(() => UpdateAsync(tries, settings, deadline, cancellation)).ConfigureAwait(false);
             }
-            catch (DynamoException e) when (_isInDoubt && e is not DynamoReplicationException)
+            catch (DynamoException e) when (IsInDoubt && e is not DynamoReplicationException)
             {
                 throw UnfinishedCall.Failure(Unknown, e);
             }
-            if (_whyUnknown is not null) throw new DynamoOutcomeUnknownException($"{Unknown}: {_whyUnknown}");
-            if (update.IsWritten) return new(OperationStatus.Applied, update.Current);
-            return new(_wasApplied ? OperationStatus.AlreadyApplied : OperationStatus.Refused, update.Current);
         }
 
         // Lost races keep the key's turn, so that few operations pass between two gets.
@@ -104,54 +133,11 @@ public sealed partial class DynamoBucket<T>
             {
                 return await tries.RunAsync(settings, maxTries: int.MaxValue, deadline, cancellation).ConfigureAwait(false);
             }
-            catch (DynamoException e) when (e.MayHaveTakenEffect)
+            catch (DynamoException e) when (e.MayHaveTakenEffect && Attempt is not null)
             {
-                _isInDoubt = true;
+                IsInDoubt = true;
                 throw;
             }
-        }
-
-        /// <returns>False: the call ends without a further put.</returns>
-        private bool PreparePut(Versioned<T> current)
-        {
-            var log = current.IsFound ? member.Get(current.Value) : null;
-            _wasApplied = log is not null && log.Has(id);
-            if (_wasApplied) return false;
-            if (_isInDoubt)
-            {
-                // The earlier put may take effect after this get, so the condition must not refuse the operation now.
-                if (_attempt!.IsUnchanged(current, _clock.Now, member.TombstoneGrace)) return true;
-                _whyUnknown = _attempt.WhyUnknown(current.IsFound, log);
-                if (_whyUnknown is not null) return false;
-                _isInDoubt = false;
-            }
-            // Another call with the same id may have applied the operation since the last get.
-            _whyUnknown = _hasRead ? log?.WhyForgotten(since: _readLog) : null;
-            if (_whyUnknown is not null) return false;
-            _hasRead = true;
-            _readLog = log;
-            if (!condition(current.Value)) return false;
-            var nextLog = (log ?? NewLog()).With(id, member.Remembers);
-            var next = member.Set(change(current.Value), nextLog);
-            RequireStored(next, nextLog);
-            _attempt = new(current, next, nextLog, _clock.Now);
-            return true;
-        }
-
-        private OperationLog NewLog()
-        {
-            var random = bucket._client is DynamoClient client ? client.NextWriteId() : (ulong)Random.Shared.NextInt64();
-            return new($"{random:x16}", count: 0, latest: []);
-        }
-
-        // Without the log, every repetition would apply the change again.
-        private void RequireStored(T value, OperationLog log)
-        {
-            var stored = member.Get(bucket._codec.Decode(bucket.Encoded(value)));
-            if (stored is not null && stored.Id == log.Id && stored.Count == log.Count && stored.Has(id)) return;
-            throw new NotSupportedException(
-                $"the write would lose the operation log of {bucket.Subject(key)}: the OperationLogMember must get and "
-                + "set one member, and the codec must store that member");
         }
     }
 }

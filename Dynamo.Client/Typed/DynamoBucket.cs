@@ -198,7 +198,7 @@ public sealed partial class DynamoBucket<T>
     {
         ArgumentNullException.ThrowIfNull(condition);
         ArgumentNullException.ThrowIfNull(mutate);
-        var update = new Update(this, key, current => condition(current.Value), mutate, keepsTtl);
+        var update = new Update(this, key, (current, _) => new(condition(current.Value)), mutate, keepsTtl);
         return await update.RunAsync(settings, maxTries, TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
     }
 
@@ -297,7 +297,7 @@ public sealed partial class DynamoBucket<T>
         CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(mutate);
-        var update = new Update(this, key, static _ => true, mutate, keepsTtl);
+        var update = new Update(this, key, static (_, _) => new(true), mutate, keepsTtl);
         var outcome = await update.RunAsync(settings, maxTries, TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
         return outcome.Current;
     }
@@ -328,11 +328,11 @@ public sealed partial class DynamoBucket<T>
         if (!isSettled && _resolver is ConflictResolver.Refusal<T>)
             throw new DynamoConflictException(siblings.Length, Subject(key));
         return new Versioned<T>(true, isSettled ? siblings[0] : _resolver.Resolve(siblings), got.Context, siblings.Length)
-        { MayBeStale = got.MayBeStale };
+        { MayBeStale = got.MayBeStale, Ttl = KeptMetadata.RemainingTtl(got) };
     }
 
     /// <summary>The settings of a put whose value the codec has encoded.</summary>
-    private RequestSettings? WithType(RequestSettings? settings)
+    internal RequestSettings? WithType(RequestSettings? settings)
     {
         var type = settings?.ContentType ?? _codec.ContentType;
         var ownsValue = _client is DynamoClient;
@@ -361,7 +361,7 @@ public sealed partial class DynamoBucket<T>
         return DynamoCodec.MakesOwnBytes(_codec) ? bytes : bytes.ToArray();
     }
 
-    private DynamoKey Key(string key) => new(NotNull.Of(key), Name) { Sort = _sort };
+    internal DynamoKey Key(string key) => new(NotNull.Of(key), Name) { Sort = _sort };
 
     internal string Subject(string key) => _sort is null ? $"the key {key}" : $"the item {Key(key)}";
 }

@@ -21,6 +21,8 @@ public sealed class DynamoCollection<T>
     /// <summary>The key that the items share.</summary>
     public string Key { get; }
 
+    internal DynamoBucket<T> Bucket => _bucket;
+
     /// <summary>Reads items in the order of their sort keys, and resolves the siblings of each.</summary>
     /// <param name="select">Adds bounds, a direction or a limit to the query of all items; null: all are read.</param>
     /// <param name="settings">R, and the timeout of one page.</param>
@@ -184,6 +186,11 @@ public sealed class DynamoCollection<T>
         bool? keepsTtl = null) =>
         _bucket.At(sort).UpdateOnceAsync(Key, operationId, log, condition, change, retryFor, settings, cancellation, keepsTtl);
 
+    /// <inheritdoc cref="DynamoBucket{T}.Ledger"/>
+    public DynamoLedger<T, TLine> Ledger<TLine>(
+        DynamoSortKey sort, DynamoCollection<TLine> lines, Func<T, OperationLog?> getLog, Func<T, OperationLog, T> setLog) =>
+        _bucket.At(sort).Ledger(Key, lines, getLog, setLog);
+
     /// <inheritdoc cref="DynamoBucket{T}.GetBatchAsync"/>
     public Task<IReadOnlyList<Versioned<T>>> GetBatchAsync(
         IEnumerable<DynamoSortKey> sorts, RequestSettings? settings = null, CancellationToken cancellation = default) =>
@@ -214,7 +221,7 @@ public sealed class DynamoCollection<T>
     private static ItemResult<TValue> ResultOf<TValue>(DynamoSortKey sort, DynamoResult<TValue> result)
         where TValue : class => new(sort, result.Value, result.Error);
 
-    private DynamoQuery QueryOf(Func<DynamoQuery, DynamoQuery>? select)
+    internal DynamoQuery QueryOf(Func<DynamoQuery, DynamoQuery>? select)
     {
         var all = new DynamoQuery(new DynamoKey(Key, _bucket.Name));
         var query = select?.Invoke(all) ?? all;

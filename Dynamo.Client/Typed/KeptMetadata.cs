@@ -31,9 +31,24 @@ internal static class KeptMetadata
     /// <summary>The time from the get until the last sibling expires. Null: never, or the key has no value.</summary>
     public static TimeSpan? RemainingTtl(GetResult got)
     {
-        TimeSpan?[] ttls = [.. got.Metadata.Select(sibling => sibling.Ttl)];
-        if (got.Data.Count > 0) ttls = [.. ttls, got.DataTtl];
-        return ttls.Contains(null) ? null : ttls.Max();
+        var longest = got.DataTtl;
+        if (got.Data.Count > 0 && longest is null) return null;
+        foreach (var sibling in got.Metadata)
+        {
+            if (sibling.Ttl is not { } ttl) return null;
+            if (longest is null || ttl > longest) longest = ttl;
+        }
+        return longest;
+    }
+
+    /// <summary>The TTL that the put of an update gives its value. Null: it never expires.</summary>
+    /// <param name="put">The put's settings.</param>
+    /// <param name="bucketTtl">Zero: the bucket has none.</param>
+    public static TimeSpan? TtlAfter(RequestSettings put, TimeSpan bucketTtl)
+    {
+        var ttl = put.Ttl ?? bucketTtl;
+        if (ttl == TimeSpan.Zero) return null;
+        return put.Expiry == ExpiryRule.Extend && bucketTtl > ttl ? bucketTtl : ttl;
     }
 
     /// <summary>The TTL that keeps a value's expiry, as far as a put can name it.</summary>

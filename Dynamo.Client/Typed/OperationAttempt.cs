@@ -3,18 +3,21 @@ namespace Dynamo.Client.Typed;
 /// <summary>A conditional put of an operation, and what a later get proves about that put if it got no response.</summary>
 /// <param name="Basis">The get from which the put was made.</param>
 /// <param name="Value">The put's value.</param>
-/// <param name="Log">The log in that value. The operation is its last one.</param>
+/// <param name="Log">The log in that value.</param>
 /// <param name="MadeAt">By the client's monotonic clock, before the put was first sent.</param>
 internal sealed record OperationAttempt<T>(Versioned<T> Basis, T Value, OperationLog Log, TimeSpan MadeAt)
 {
     /// <summary>Whether nothing has written the key since the basis, so that the put may still take effect.</summary>
     public bool IsUnchanged(Versioned<T> current, TimeSpan now, TimeSpan tombstoneGrace)
     {
-        if (Basis.IsFound || current.IsFound) return current.IsFound && current.Context == Basis.Context;
+        if (Basis.IsFound || current.IsFound) return IsUnchanged(current);
         // The basis's own tombstone may have been reaped. That of a later delete stays for the grace period.
         var hasNoNewTombstone = current.Context == Basis.Context || current.Context.IsNone;
         return hasNoNewTombstone && now - MadeAt < tombstoneGrace;
     }
+
+    /// <summary>As the other overload, for a key that is never deleted.</summary>
+    public bool IsUnchanged(Versioned<T> current) => current.IsFound ? current.Context == Basis.Context : !Basis.IsFound;
 
     /// <summary>Judges a key that may have changed, and whose log lacks the operation's id.</summary>
     /// <param name="isFound">Whether the key has a value.</param>

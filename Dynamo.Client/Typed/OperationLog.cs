@@ -5,7 +5,11 @@ namespace Dynamo.Client.Typed;
 /// <summary>
 /// The member of a document in which <see cref="DynamoBucket{T}.UpdateOnceAsync"/> remembers its latest operations.
 /// </summary>
-/// <remarks>Its JSON is <c>{"id":"5c1f0e9a7b3d2c48","count":17,"latest":["order-16","order-17"]}</c>.</remarks>
+/// <remarks>
+/// Its JSON is <c>{"id":"5c1f0e9a7b3d2c48","count":17,"latest":["order-16","order-17"]}</c>. The log of a
+/// <see cref="DynamoLedger{T, TLine}"/> has another format: see docs/use/repeatable-updates.md.
+/// </remarks>
+[JsonConverter(typeof(OperationLogJsonConverter))]
 public sealed class OperationLog
 {
     /// <summary>Creates a log, for a codec that reads one.</summary>
@@ -20,17 +24,29 @@ public sealed class OperationLog
         Latest = latest;
     }
 
-    /// <summary>Drawn at random by the first operation, so that a key that was created again has another.</summary>
-    [JsonPropertyName("id")]
+    internal OperationLog(LedgerLog ledger)
+        : this(ledger.Name, ledger.Count, [.. ledger.Former, .. ledger.Pending.Select(line => line.Id)]) => Ledger = ledger;
+
+    /// <summary>
+    /// Drawn at random by the first operation, so that a key that was created again has another. With a ledger: the
+    /// bucket and the key of its lines.
+    /// </summary>
     public string Id { get; }
 
     /// <summary>The number of all operations so far, including the forgotten ones.</summary>
-    [JsonPropertyName("count")]
     public long Count { get; }
 
     /// <summary>The ids of the latest operations, oldest first.</summary>
-    [JsonPropertyName("latest")]
     public IReadOnlyList<string> Latest { get; }
+
+    /// <summary>Whether <see cref="DynamoLedger{T, TLine}.CloseAsync"/> has left this document.</summary>
+    public bool IsClosed => Ledger?.IsClosed == true;
+
+    internal LedgerLog? Ledger { get; }
+
+    internal bool IsStoredAs(OperationLog? copy) =>
+        copy is not null && copy.Id == Id && copy.Count == Count && copy.Latest.SequenceEqual(Latest, StringComparer.Ordinal)
+        && (copy.Ledger is null) == (Ledger is null);
 
     internal bool Has(string operationId) => Latest.Contains(operationId, StringComparer.Ordinal);
 

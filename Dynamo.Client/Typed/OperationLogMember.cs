@@ -20,8 +20,7 @@ public sealed class OperationLogMember<T>
         ArgumentNullException.ThrowIfNull(get);
         ArgumentNullException.ThrowIfNull(set);
         ArgumentOutOfRangeException.ThrowIfLessThan(remembers, 1);
-        Get = get;
-        Set = set;
+        Access = new(get, set);
         Remembers = remembers;
     }
 
@@ -34,7 +33,11 @@ public sealed class OperationLogMember<T>
     /// </summary>
     public TimeSpan TombstoneGrace { get; init; } = SeenKey.UntilForgotten;
 
-    internal Func<T, OperationLog?> Get { get; }
+    internal LogAccess<T> Access { get; }
+}
 
-    internal Func<T, OperationLog, T> Set { get; }
+/// <summary>Gets and sets a document's log.</summary>
+internal sealed record LogAccess<T>(Func<T, OperationLog?> Get, Func<T, OperationLog, T> Set)
+{
+    public OperationLog? Of(Versioned<T> document) => document.IsFound ? Get(document.Value) : null;
 }

@@ -12,6 +12,9 @@ public sealed record Versioned<T>([property: MemberNotNullWhen(true, "Value")] b
 {
     /// <inheritdoc cref="GetResult.MayBeStale"/>
     public bool MayBeStale { get; init; }
+
+    /// <summary>The time until the value expires, with siblings the last of them. Null: never, or there is no value.</summary>
+    public TimeSpan? Ttl { get; init; }
 }
 
 /// <summary>What became of one key of several.</summary>

@@ -33,8 +33,7 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
 
     public double Jitter => ClientClock.Jitter;
 
-    // From the client's source, which a simulation seeds.
-    public ulong NewProposer() => (client as DynamoClient)?.NextWriteId() ?? (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+    public ulong NewProposer() => DynamoClient.NewIdOf(client);
 
     public Task<GetResult> GetAsync(DynamoKey key) => SendAsync(() => client.GetAsync(key, Majority));
 

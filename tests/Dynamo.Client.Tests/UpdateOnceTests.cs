@@ -128,7 +128,7 @@ public sealed class UpdateOnceTests : IClassFixture<OneNode>, IAsyncLifetime
     [InlineData(false, 0)]
     public async Task A_missing_key_proves_nothing_with_a_new_tombstone_or_after_the_grace(bool isDeleted, int graceSeconds)
     {
-        var log = new OperationLogMember<Wallet>(Log.Get, Log.Set, Remembers)
+        var log = new OperationLogMember<Wallet>(Log.Access.Get, Log.Access.Set, Remembers)
         {
             TombstoneGrace = TimeSpan.FromSeconds(graceSeconds),
         };
@@ -256,30 +256,6 @@ public sealed class UpdateOnceTests : IClassFixture<OneNode>, IAsyncLifetime
     }
 
     private async Task<long> CentsAsync() => (await Wallets.GetAsync(_key)).Value!.Cents;
-
-    /// <summary>Forwards every call, and lets a test decide the fate of the next conditional puts.</summary>
-    public class LossyClient : DispatchProxy
-    {
-        internal IDynamoClient? Inner { get; set; }
-
-        /// <summary>Each gets a function that sends the put.</summary>
-        internal Queue<Func<Func<Task<PutResult>>, Task<PutResult>>> Puts { get; } = [];
-
-        internal static DynamoException NoResponse() =>
-            new DynamoUnavailableException("no answer") { IsTimeout = true, MayHaveTakenEffect = true };
-
-        internal void LoseNextPut(bool isStored, Func<Task> meanwhile) => Puts.Enqueue(async put =>
-        {
-            if (isStored) await put();
-            await meanwhile();
-            throw NoResponse();
-        });
-
-        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
-            targetMethod!.Name == nameof(IDynamoClient.PutIfUnchangedAsync) && Puts.TryDequeue(out var fate)
-                ? fate(() => (Task<PutResult>)targetMethod.Invoke(Inner, args)!)
-                : targetMethod.Invoke(Inner, args);
-    }
 
     private sealed record Wallet(long Cents, OperationLog? Log = null);
 

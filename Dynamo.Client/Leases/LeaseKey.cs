@@ -1,0 +1,70 @@
+using System.Globalization;
+using Dynamo.Client.Typed;
+
+namespace Dynamo.Client.Leases;
+
+/// <summary>
+/// The requests of one contender for a lease (docs/decisions/linearizable.md#leases). Each write reads the key first, so
+/// it is safe to repeat one whose outcome is unknown.
+/// </summary>
+internal sealed class LeaseKey(IDynamoClient client, string bucket, string name, TimeSpan ttl)
+{
+    /// <summary>For the lease's items. A bucket of this name in a failover site would have holders of its own.</summary>
+    public static readonly RequestSettings Permanent = new(Ttl: TimeSpan.Zero) { StaysInFirstSite = true };
+
+    // The rest of the TTL allows for the nodes' clocks, by which the key expires.
+    private const double TrustedShare = 0.9;
+
+    private readonly DynamoBucket<string> _leases = client.Bucket(bucket, DynamoCodec.Text).RequireLinearizable();
+    private readonly ClientClock _clock = ClientClock.Of(client);
+    private readonly RequestSettings _expiring = Permanent with { Ttl = ttl };
+    private readonly string _holder = $"{Environment.MachineName}/{DynamoClient.NewIdOf(client):x16}";
+
+    public TimeSpan Ttl => ttl;
+
+    /// <returns>The fencing number, and the time on the clock until which the lease is held. Null: another holder has it.</returns>
+    public async Task<(long Fence, TimeSpan Until)?> TryTakeAsync(CancellationToken cancellation)
+    {
+        var taken = await TryPutAsync(holder => holder is null || holder == _holder, cancellation).ConfigureAwait(false);
+        if (taken is null) return null;
+        var drawn = await _leases.Collection(name)
+            .UpdateAsync("fence", last => $"{NumberOf(last) + 1}", Permanent, cancellation: cancellation).ConfigureAwait(false);
+        // Without this, a contender that has paused before its draw could get a higher number than its successor.
+        var confirmed = await TryRenewAsync(cancellation).ConfigureAwait(false);
+        if (confirmed is { } until && _clock.Now < taken) return (NumberOf(drawn.Value), until);
+        throw new DynamoUnavailableException($"the lease {name} has expired while it was being taken") { IsTimeout = true };
+    }
+
+    /// <returns>The time on the clock until which the lease is held. Null: it is lost.</returns>
+    public Task<TimeSpan?> TryRenewAsync(CancellationToken cancellation) => TryPutAsync(holder => holder == _holder, cancellation);
+
+    /// <summary>If this fails, the lease ends by its TTL.</summary>
+    public async Task TryReleaseAsync()
+    {
+        var retry = new Retry(_clock, CancellationToken.None) { Limit = DynamoClient.TimeoutOf(client), RetriesConflicts = true };
+        try
+        {
+            await retry.RunAsync(ReleaseAsync).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is DynamoException or ObjectDisposedException)
+        {
+            // A dispose must not hide the exception that has ended the holder's work.
+        }
+    }
+
+    private static long NumberOf(string? fence) => long.Parse(fence ?? "0", CultureInfo.InvariantCulture);
+
+    private async Task ReleaseAsync()
+    {
+        var got = await _leases.GetAsync(name, Permanent).ConfigureAwait(false);
+        if (got.Value == _holder) await _leases.DeleteIfUnchangedAsync(name, got.Context, Permanent).ConfigureAwait(false);
+    }
+
+    private async Task<TimeSpan?> TryPutAsync(Func<string?, bool> condition, CancellationToken cancellation)
+    {
+        var sent = _clock.Now;
+        var update = await _leases.UpdateIfAsync(name, condition, _ => _holder, _expiring, cancellation: cancellation)
+            .ConfigureAwait(false);
+        return update.IsWritten ? sent + (ttl * TrustedShare) : null;
+    }
+}

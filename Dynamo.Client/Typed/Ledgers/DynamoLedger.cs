@@ -1,0 +1,129 @@
+using System.Runtime.CompilerServices;
+using Dynamo.Core.Errors;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Client.Typed;
+
+/// <summary>
+/// A document and its ledger, which change together and exactly once. Made by <see cref="DynamoBucket{T}.Ledger"/>.
+/// </summary>
+/// <remarks>An overwrite, a delete or a restore of either ends that promise. See docs/use/repeatable-updates.md.</remarks>
+/// <typeparam name="T">The type of the document.</typeparam>
+/// <typeparam name="TLine">The type of the lines.</typeparam>
+public sealed class DynamoLedger<T, TLine>
+{
+    /// <summary>For the document, which never expires, and must be in the site of its lines.</summary>
+    internal static readonly RequestSettings Settings = new(Ttl: TimeSpan.Zero) { StaysInFirstSite = true };
+
+    internal DynamoLedger(DynamoBucket<T> documents, string key, DynamoCollection<TLine> lines, LogAccess<T> member)
+    {
+        Documents = documents;
+        Key = key;
+        Lines = new(lines);
+        Member = member;
+    }
+
+    internal DynamoBucket<T> Documents { get; }
+
+    internal string Key { get; }
+
+    internal LedgerLines<TLine> Lines { get; }
+
+    internal LogAccess<T> Member { get; }
+
+    /// <summary>
+    /// Changes the document and adds a line, unless an operation with this id has ever done so. It retries through
+    /// outages and unknown outcomes.
+    /// </summary>
+    /// <param name="operationId">Not empty. It is unique among the document's operations, and the same in each repetition.</param>
+    /// <param name="condition">Gets the document, or the default when there is none. False refuses the operation.</param>
+    /// <param name="change">Returns the next document and the operation's line. It may run several times.</param>
+    /// <param name="isSameRequest">Gets the line that is stored under the id, and says whether it is of this request.</param>
+    /// <param name="retryFor">No retry starts later than this. Null: one minute.</param>
+    /// <param name="cancellation">Cancels the wait; the operation may still take effect.</param>
+    /// <exception cref="DynamoBadRequestException">
+    /// Another request has used the id (code operation-mismatch), or the document has an expiry or another ledger.
+    /// </exception>
+    /// <exception cref="DynamoException">The time is over. It is always safe to repeat the call with the same id.</exception>
+    /// <exception cref="NotSupportedException">The stored document would lack the log.</exception>
+    public async Task<LedgerOutcome<T, TLine>> UpdateOnceAsync(
+        string operationId, Func<T?, bool> condition, Func<T?, (T Document, TLine Line)> change, Func<TLine, bool> isSameRequest,
+        TimeSpan? retryFor = null, CancellationToken cancellation = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(operationId);
+        ArgumentNullException.ThrowIfNull(condition);
+        ArgumentNullException.ThrowIfNull(change);
+        ArgumentNullException.ThrowIfNull(isSameRequest);
+        var operation = new LedgerOperation<T, TLine>(this, operationId, condition, change, isSameRequest, cancellation);
+        return await operation.ApplyAsync(retryFor).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Reads the lines in the order of their ids, and writes nothing. They include every operation that the document had
+    /// when the read began, and may include later ones.
+    /// </summary>
+    /// <param name="select">Adds bounds, a direction or a limit to the query of all lines; null: all are read.</param>
+    /// <param name="cancellation">Ends the read.</param>
+    /// <exception cref="DynamoException">See its derived types.</exception>
+    public IAsyncEnumerable<LedgerLine<TLine>> ReadAsync(
+        Func<DynamoQuery, DynamoQuery>? select = null, CancellationToken cancellation = default)
+    {
+        var query = Lines.Items.QueryOf(select);
+        var lines = MergeAsync(query, query.ToRange(), cancellation);
+        return query.Limit is { } limit ? lines.Take(limit) : lines;
+    }
+
+    /// <summary>
+    /// Deletes the document for good: writes its pending lines, and replaces it by one that refuses every new operation.
+    /// The lines stay. A key without a value would let a delayed call create the document again.
+    /// </summary>
+    /// <param name="condition">Gets the document, or the default when there is none. False keeps the document.</param>
+    /// <param name="closed">The document that remains, such as an empty one. The call sets its log.</param>
+    /// <param name="retryFor">No retry starts later than this. Null: one minute.</param>
+    /// <param name="cancellation">Cancels the wait; the document may still be closed.</param>
+    /// <returns>True: this call or an earlier one has closed the document.</returns>
+    /// <exception cref="DynamoException">The time is over, or a request was rejected. It is safe to repeat the call.</exception>
+    public async Task<bool> CloseAsync(
+        Func<T?, bool> condition, T closed, TimeSpan? retryFor = null, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(condition);
+        ArgumentNullException.ThrowIfNull(closed);
+        return await new LedgerClosing<T, TLine>(this, condition, closed, cancellation).CloseAsync(retryFor).ConfigureAwait(false);
+    }
+
+    /// <exception cref="DynamoBadRequestException">The document has another ledger.</exception>
+    internal LedgerLog LogOf(Versioned<T> document)
+    {
+        var log = LedgerLog.Of(Member.Of(document), Lines.Name);
+        return log.Name == Lines.Name ? log : throw log.Refusal(Documents.Subject(Key));
+    }
+
+    /// <exception cref="DynamoBadRequestException">The document has another ledger, or an expiry.</exception>
+    internal LedgerLog LogToChange(Versioned<T> document) => document.Ttl is null ? LogOf(document)
+        : throw DynamoBadRequestException.Of(new(
+            $"{Documents.Subject(Key)} expires, and would take its pending lines with it: first update it with the TTL never", "ttl",
+            Code: FailureCodes.Unsupported));
+
+    // The document comes first: a line that has left its log by then is on a majority.
+    private async IAsyncEnumerable<LedgerLine<TLine>> MergeAsync(
+        DynamoQuery query, SortRange range, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var document = await Documents.GetAsync(Key, Settings, cancellation).ConfigureAwait(false);
+        var sign = query.Descending ? -1 : 1;
+        var order = Comparer<DynamoSortKey>.Create((a, b) => sign * a.Bytes.Span.SequenceCompareTo(b.Bytes.Span));
+        var pending = new Queue<PendingLine>(LogOf(document).Pending
+            .Where(line => range.Contains(DynamoSortKey.FromText(line.Id).Bytes.Span))
+            .OrderBy(line => DynamoSortKey.FromText(line.Id), order));
+        var items = Lines.Items.QueryAsync(_ => query, RequestSettings.Majority, cancellation);
+        await foreach (var item in items.ConfigureAwait(false))
+        {
+            while (pending.TryPeek(out var line) && order.Compare(line.Id, item.Sort) <= 0)
+            {
+                pending.Dequeue();
+                if (line.Id != item.Sort) yield return new(line.Id, Lines.Decoded(line));
+            }
+            yield return new(item.Sort.ToString(), item.Value);
+        }
+        foreach (var line in pending) yield return new(line.Id, Lines.Decoded(line));
+    }
+}

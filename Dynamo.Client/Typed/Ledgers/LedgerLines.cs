@@ -1,0 +1,57 @@
+namespace Dynamo.Client.Typed;
+
+/// <summary>The items of a ledger. Every request goes to a majority of primaries, and no line expires.</summary>
+internal sealed class LedgerLines<TLine>(DynamoCollection<TLine> items)
+{
+    private readonly DynamoBucket<TLine> _bucket = items.Bucket;
+
+    public string Name => $"{_bucket.Name}/{items.Key}";
+
+    public DynamoCollection<TLine> Items => items;
+
+    public PendingLine Encoded(string id, TLine line) => new(id, _bucket.Encoded(line));
+
+    public TLine Decoded(PendingLine pending) => Decoded(pending.Id, new([pending.Line], DynamoContext.None, Answered: 0));
+
+    public TLine Decoded(string id, GetResult got) => _bucket.At(id).Resolved(items.Key, got).Value!;
+
+    /// <param name="id">The operation's id.</param>
+    /// <param name="turn">The settings of the document's turn. Null: the request is outside of it.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    public Task<GetResult> GetAsync(string id, RequestSettings? turn, CancellationToken cancellation) =>
+        _bucket.Client.GetAsync(KeyOf(id), MajorityIn(turn), cancellation);
+
+    public Task<PutResult> PutAsync(PendingLine line, DynamoContext context, RequestSettings? turn, CancellationToken cancellation) =>
+        _bucket.Client.PutAsync(KeyOf(line.Id), line.Line, context, _bucket.WithType(MajorityIn(turn)), cancellation);
+
+    /// <summary>Writes the pending lines, and the lines of some former ids again.</summary>
+    /// <returns>The log without the ids whose writes were acknowledged.</returns>
+    public async Task<LedgerLog> CompleteAsync(LedgerLog log, RequestSettings turn, CancellationToken cancellation)
+    {
+        var written = await Task.WhenAll([.. log.Pending.Select(WriteAsync), .. log.DueFormer.Select(RewriteAsync)])
+            .ConfigureAwait(false);
+        return log.Without(written.OfType<string>().ToHashSet(StringComparer.Ordinal));
+
+        // A line that the get finds may be on a minority. The get only keeps the put from adding a sibling.
+        async Task<string?> WriteAsync(PendingLine line)
+        {
+            var got = await GetAsync(line.Id, turn, cancellation).ConfigureAwait(false);
+            await PutAsync(line, got.Context, turn, cancellation).ConfigureAwait(false);
+            return line.Id;
+        }
+
+        async Task<string?> RewriteAsync(string id)
+        {
+            var got = await DynamoResult.OfAsync(GetAsync(id, turn, cancellation)).ConfigureAwait(false);
+            if (got.Value is not { Values: [var first, ..] } found) return null;
+            // The put would replace differing siblings by one of them.
+            var isOneValue = found.Values.All(value => value.Span.SequenceEqual(first.Span));
+            await PutAsync(new(id, first), isOneValue ? found.Context : DynamoContext.None, turn, cancellation).ConfigureAwait(false);
+            return id;
+        }
+    }
+
+    private static RequestSettings MajorityIn(RequestSettings? turn) => RequestSettings.Majority with { Completer = turn?.Completer };
+
+    private DynamoKey KeyOf(string id) => new(items.Key, _bucket.Name) { Sort = id };
+}

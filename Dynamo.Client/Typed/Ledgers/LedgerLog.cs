@@ -1,0 +1,43 @@
+using Dynamo.Core.Errors;
+
+namespace Dynamo.Client.Typed;
+
+/// <summary>A line that a majority of its primaries may not hold yet.</summary>
+/// <param name="Id">The id of its operation.</param>
+/// <param name="Line">The bytes of its item.</param>
+internal sealed record PendingLine(string Id, ReadOnlyMemory<byte> Line);
+
+/// <summary>The operation log of a document with a ledger. Each applied id is in here, or has its line in the ledger.</summary>
+/// <param name="Name">The bucket and the key of the lines.</param>
+/// <param name="Count">The number of all operations.</param>
+/// <param name="Pending">Oldest first.</param>
+/// <param name="Former">The ids from before the document had a ledger, whose lines may be missing.</param>
+/// <param name="IsClosed">The document takes no further operation.</param>
+internal sealed record LedgerLog(string Name, long Count, IReadOnlyList<PendingLine> Pending, IReadOnlyList<string> Former, bool IsClosed)
+{
+    // Their lines may never be written, so one call must not look for them all.
+    private const int FormerIdsPerCall = 8;
+
+    /// <summary>The former ids whose lines the next call looks for.</summary>
+    public IEnumerable<string> DueFormer => Former.Take(FormerIdsPerCall);
+
+    /// <param name="log">Null: the document has none.</param>
+    /// <param name="name">The ledger that a log without one gets.</param>
+    public static LedgerLog Of(OperationLog? log, string name) =>
+        log?.Ledger ?? new(name, log?.Count ?? 0, [], log?.Latest ?? [], IsClosed: false);
+
+    public LedgerLog With(PendingLine line) => this with { Count = Count + 1, Pending = [.. Pending, line] };
+
+    /// <summary>The former ids that were due and are left go to the end, so that each gets its turn.</summary>
+    /// <param name="written">The ids whose lines a majority of primaries has acknowledged.</param>
+    public LedgerLog Without(IReadOnlySet<string> written) => this with
+    {
+        Pending = [.. Pending.Where(line => !written.Contains(line.Id))],
+        Former = [.. Former.Skip(FormerIdsPerCall), .. DueFormer.Where(id => !written.Contains(id))],
+    };
+
+    /// <summary>The failure of a call with no ledger or another one, which would not find the ids that have left the log.</summary>
+    public DynamoBadRequestException Refusal(string subject) => DynamoBadRequestException.Of(new(
+        $"{subject} has its ledger in {Name}: change it only through Ledger() with that collection", "ledger",
+        Code: FailureCodes.Unsupported));
+}
