@@ -4,7 +4,7 @@ using Dynamo.Client.Typed;
 
 namespace Dynamo.Tests.Checker;
 
-/// <summary>Callers that book debits with ledger lines on a few wallets, as docs/learn/data-modelling.md does.</summary>
+/// <summary>Callers that book debits on a few wallets, with an operation log and no ledger.</summary>
 /// <param name="clients">The callers share them.</param>
 /// <param name="pause">Waits in the run's own time, virtual or real.</param>
 public sealed class WalletUsers(IReadOnlyList<IDynamoClient> clients, Func<TimeSpan, Task> pause)
@@ -41,27 +41,21 @@ public sealed class WalletUsers(IReadOnlyList<IDynamoClient> clients, Func<TimeS
 
     public void Stop() => _isOver = true;
 
-    /// <summary>Call once the faults are over, and the hints delivered.</summary>
+    /// <summary>Call once the faults are over.</summary>
     public async Task<IReadOnlyList<Violation>> CheckAsync()
     {
         foreach (var booked in _booked.GroupBy(entry => entry.Key.User))
         {
             var wallet = (await WalletsOf(clients[0]).GetAsync(booked.Key)).Value!;
-            var lines = await LedgerOf(clients[0], booked.Key).QueryAsync(settings: new(R: 3)).ToListAsync();
             var told = (Cents: booked.Sum(entry => entry.Value), Operations: booked.LongCount());
             var held = (wallet.Cents, Operations: wallet.Log!.Count);
-            var listed = (Cents: lines.Sum(line => line.Value), Operations: (long)lines.Count);
-            if (held != told || listed != told)
-                Report($"{booked.Key}: cents and operations are {told} by its callers, {held} in it, {listed} in its ledger");
+            if (held != told) Report($"{booked.Key}: cents and operations are {told} by its callers, and {held} in it");
         }
         return [.. _found];
     }
 
     private static DynamoBucket<Wallet> WalletsOf(IDynamoClient client) =>
         client.Bucket(Bucket, DynamoCodec.Document<Wallet>());
-
-    private static DynamoCollection<long> LedgerOf(IDynamoClient client, string user) =>
-        client.Bucket("ledger", DynamoCodec.Document<long>()).Collection(user);
 
     private async Task CallAsync(int caller)
     {
@@ -75,20 +69,15 @@ public sealed class WalletUsers(IReadOnlyList<IDynamoClient> clients, Func<TimeS
         }
     }
 
-    // Only the ledger's write may fail. The booking is then repeated as a whole.
     private async Task BookAsync(IDynamoClient client, string user, string id, long cents)
     {
-        for (var isFirst = true; isFirst || !_booked.ContainsKey((user, id)); isFirst = false)
-        {
-            var update = await DynamoResult.OfAsync(WalletsOf(client).UpdateOnceAsync(
-                user, id, Log, wallet => (wallet?.Cents ?? 0) + cents >= 0,
-                wallet => new Wallet((wallet?.Cents ?? 0) + cents), LongestOutage));
-            if (!update.IsDone) Report($"{id} of {user} has failed: {update.Error.Message}");
-            if (update.Value is not { Status: not OperationStatus.Refused and var status }) return;
-            if (isFirst && status == OperationStatus.AlreadyApplied) Interlocked.Increment(ref _recognised);
-            if ((await LedgerOf(client, user).TryOverwriteAsync(id, cents)).IsDone) _booked[(user, id)] = cents;
-            else await pause(Pause);
-        }
+        var update = await DynamoResult.OfAsync(WalletsOf(client).UpdateOnceAsync(
+            user, id, Log, wallet => (wallet?.Cents ?? 0) + cents >= 0,
+            wallet => new Wallet((wallet?.Cents ?? 0) + cents), LongestOutage));
+        if (!update.IsDone) Report($"{id} of {user} has failed: {update.Error.Message}");
+        if (update.Value is not { Status: not OperationStatus.Refused and var status }) return;
+        if (status == OperationStatus.AlreadyApplied) Interlocked.Increment(ref _recognised);
+        _booked[(user, id)] = cents;
     }
 
     private void Report(string text) => _found.Enqueue(new(Rule.UpdatesApplyOnce, text));

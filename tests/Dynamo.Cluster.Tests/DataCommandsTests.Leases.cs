@@ -16,10 +16,11 @@ public sealed partial class DataCommandsTests
             dynamo() { '{{nodes.Cli.Program}}' "$@" --timeout 30s; }
             { {{TutorialTests.Blocks(page, "sh")[0]}} } >&2
             {{TutorialTests.Blocks(page.Split(heading)[1], "sh")[0]}}
+            {{(heading == "## In the shell" ? "! renew worker-9 '{}' && ! renew worker-9 ' '" : "")}}
             """);
 
         Assert.True(ran.Status == 0, ran.Errors);
-        Assert.Equal(TutorialTests.Blocks(page, "text").Single(), ran.Output);
+        Assert.Equal(TutorialTests.Blocks(page, "text")[^1], ran.Output);
         Assert.Equal(1, (await nodes.Cli.RunAsync("get", "report-job", "--bucket", "leases")).Status);
     }
 }

@@ -51,6 +51,8 @@ public sealed partial class TutorialTests : IDisposable
         async Task<string> PageAsync(string name)
         {
             var text = await File.ReadAllTextAsync(Path.Combine(root, "docs", name));
+            // The rest of that page is for other languages.
+            text = text.Split("\n## By hand\n")[0];
             text = Port().Replace(text, m => $"127.0.0.1:{port + int.Parse(m.Groups[1].Value)}");
             // On a machine that runs other tests, compiling the client can outlast its default timeout.
             return Replaced(text, $":{port + 2}\")", $":{port + 2},Timeout=30s\")");

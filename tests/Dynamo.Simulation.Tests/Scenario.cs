@@ -42,6 +42,13 @@ public sealed record Scenario
         ["feeds"] = new() { HasAbsentConsumer = true, Reaps = true, Focus = Step.Delete },
         ["indexes"] = new() { HasIndex = true },
         ["linearizable"] = new() { HasRegisters = true, FocusesOnRegisters = true },
+        ["applications"] = new()
+        {
+            HasApplications = true,
+            Nodes = 4,
+            ChangesRing = true,
+            Faults = [Fault.Crash, Fault.Pause, Fault.Cut, Fault.CutOff, Fault.SlowDisk],
+        },
         ["spread-commits"] = new() { HasRegisters = true, StrikesSpreadCommits = true, Focus = Step.OwnData },
         ["lasting"] = new() { HasLastingFaults = true },
         ["lasting-registers"] = new() { HasLastingFaults = true, HasRegisters = true },
@@ -170,6 +177,9 @@ public sealed record Scenario
     /// <inheritdoc cref="Journals.JournalUsers"/>
     public bool HasJournals { get; init; }
 
+    /// <inheritdoc cref="Linearizable.Applications"/>
+    public bool HasApplications { get; init; }
+
     public bool HasSessions { get; init; }
 
     /// <summary>The first site has a linearizable bucket, with <see cref="RegisterWorker"/>s.</summary>
@@ -227,7 +237,8 @@ public sealed record Scenario
     /// <inheritdoc cref="IndexUser.IsDeclared"/>
     public bool IsIndexDeclared { get; init; }
 
-    public int MaxSkewMs => Focus == Step.LastWrite ? 60_000 : HasAbsentConsumer || HasIndex || HasGoodClocks ? 100 : 5000;
+    public int MaxSkewMs => Focus == Step.LastWrite ? 60_000
+        : HasAbsentConsumer || HasIndex || HasApplications || HasGoodClocks ? 100 : 5000;
 
     /// <summary>Wrong clocks excuse an expiry that is seconds off, so half of the runs have none.</summary>
     public bool HasGoodClocks { get; init; }
@@ -324,7 +335,7 @@ public sealed record Scenario
 
     /// <summary>An idle cluster takes most of a run's CPU time, so more workers cost little, unless their steps are large.</summary>
     public int Workers => FocusesOnRegisters ? 1 : IsSwarm || StrikesSpreadCommits ? 4 : Sites > 1 ? 5
-        : IsIndexDeclared ? 1 : HasJournals ? 2
+        : IsIndexDeclared || HasApplications ? 1 : HasJournals ? 2
         : HasTenant || HasIndex || Focus is Step.Export or Step.Race or Step.Batch ? 6 : 16;
 
     public int RegisterWorkers => FocusesOnRegisters ? 6 : HasRegisters ? 3 : 0;

@@ -5,12 +5,13 @@ using Xunit.Abstractions;
 
 namespace Dynamo.Cluster.Tests.Faults;
 
-/// <summary>The debits of docs/learn/data-modelling.md on real processes.</summary>
+/// <summary>Repeatable updates with and without a ledger, on real processes.</summary>
 [Collection(Crowd.Clusters)]
 public sealed class WalletTests(ITestOutputHelper output)
 {
     // Booked in each phase, so that a fault lasts until the callers have got past it.
     private const int DebitsPerPhase = 300;
+    private const int BookingsBeforeRepetition = 10_000;
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     [Fact]
@@ -25,13 +26,18 @@ public sealed class WalletTests(ITestOutputHelper output)
         await using var first = await Cli.ConnectAsync(options);
         await using var second = await Cli.ConnectAsync(options);
         await using var admin = DynamoAdmin.Open();
-        await Waiting.UntilAsync(TrySwitchAsync, Limit, "the linearizable bucket");
+        foreach (var bucket in new[] { WalletUsers.Bucket, LedgerUsers.Bucket })
+            await Waiting.UntilAsync(() => TrySwitchAsync(bucket), Limit, "the linearizable bucket");
         var users = new WalletUsers([first, second], Task.Delay);
         await users.FundAsync();
-        var calls = users.RunAsync();
+        var ledgers = new LedgerUsers(new(), wallets: 3, Limit);
+        using var over = new CancellationTokenSource();
+        await using var doomed = await Cli.ConnectAsync(options);
+        var calls = Task.WhenAll([users.RunAsync(), .. new[] { first, second, doomed }.Select(BookAsync)]);
 
         await AwaitDebitsAsync();
         nodes[0].Kill();
+        await doomed.DisposeAsync();
         await AwaitDebitsAsync();
         await nodes[0].StartAsync();
         await AwaitDebitsAsync();
@@ -44,19 +50,25 @@ public sealed class WalletTests(ITestOutputHelper output)
         await AwaitDebitsAsync();
         foreach (var lane in lanes) lane.Heal();
         await AwaitDebitsAsync();
+        while (ledgers.Booked < BookingsBeforeRepetition + DebitsPerPhase) await AwaitDebitsAsync();
         users.Stop();
+        await over.CancelAsync();
         await calls.WaitAsync(Limit);
 
         output.WriteLine($"{users.Booked} booked, of which {users.Recognised} by a put without a response");
         Assert.Empty(await users.CheckAsync());
+        Assert.Empty(await ledgers.CheckAsync(first));
 
-        async Task<bool> TrySwitchAsync() => await Record.ExceptionAsync(
-            () => admin.SetLinearizableAsync(nodes[0].Address, WalletUsers.Bucket, isLinearizable: true, Limit)) is null;
+        Task BookAsync(DynamoClient instance) =>
+            ledgers.RunAsync(instance, async () => await Task.Yield(), () => over.IsCancellationRequested);
+
+        async Task<bool> TrySwitchAsync(string bucket) => await Record.ExceptionAsync(
+            () => admin.SetLinearizableAsync(nodes[0].Address, bucket, isLinearizable: true, Limit)) is null;
 
         Task AwaitDebitsAsync()
         {
-            var goal = users.Booked + DebitsPerPhase;
-            return Waiting.UntilAsync(() => Task.FromResult(users.Booked >= goal), Limit, "further debits");
+            var (debits, bookings) = (users.Booked + DebitsPerPhase, ledgers.Booked + DebitsPerPhase);
+            return Waiting.UntilAsync(() => Task.FromResult(users.Booked >= debits && ledgers.Booked >= bookings), Limit, "further debits");
         }
     }
 }

@@ -65,6 +65,15 @@ internal sealed partial class DisasterRun(DisasterSite site)
         return site.Ledger.Violations;
     }
 
+    /// <summary>A scripted incident: all nodes but one lose their disks, and some keys with them.</summary>
+    public IReadOnlyList<Violation> LoseAllButOneDisk()
+    {
+        site.Work(12);
+        Strike([.. _cluster.Members.Skip(1)], _ => Swap.Empty);
+        Judge(retires: false);
+        return site.Ledger.Violations;
+    }
+
     private static void Grow(SimCluster cluster, int nodes)
     {
         var founder = new FounderOperator(cluster);

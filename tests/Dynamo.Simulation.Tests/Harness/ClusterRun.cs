@@ -109,6 +109,7 @@ internal sealed class ClusterRun
         if (_scenario.HasIndex) _apps.Add((Host, Indexes.IndexUsers.In(Host)));
         if (_scenario.HasTenant) _apps.Add((Host, Access.Tenants.In(Host)));
         if (_scenario.HasJournals) _apps.Add((Host, JournalApplication.In(Host)));
+        if (_scenario.HasApplications) _apps.Add((Host, Linearizable.Applications.In(Host)));
         if (!_scenario.HasFeed) return;
         var followed = _links?.AnySite() ?? Host;
         var bucket = followed != Host && _scenario.LocalBuckets.Count > 0 ? Workload.Plain : null;

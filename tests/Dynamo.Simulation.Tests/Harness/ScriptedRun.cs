@@ -43,7 +43,7 @@ internal sealed class ScriptedRun : IDisposable
 
     public SimNode[] Nodes => [.. Cluster.Nodes];
 
-    private DynamoAdmin Admin => field ??= Cluster.Admin("operator");
+    public DynamoAdmin Admin => field ??= Cluster.Admin("operator");
 
     public void Pass(double seconds) => Cluster.World.RunFor(TimeSpan.FromSeconds(seconds));
 

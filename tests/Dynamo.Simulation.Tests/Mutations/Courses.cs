@@ -58,6 +58,10 @@ internal static class Courses
         ["BulkHidesDoubts"] = new(Rule.BulkOrder, Three, BulkCourse.RemoveBesidePausedNode),
         ["RemovalsLeaveUpdates"] = new(Rule.UpdatesApplyOnce, Three, DataCourses.RemoveBesideBusyWriter),
         ["UpdatesAlwaysResent"] = new(Rule.UpdatesApplyOnce, Three, DataCourses.IncrementAtPausedNode),
+        ["LinesNotStored"] = new(Rule.LedgersAgree, ApplicationCourses.Options, ApplicationCourses.Book),
+        ["LeasesExpireEarly"] = new(Rule.LeasesExclude, ApplicationCourses.Options, ApplicationCourses.Hold),
+        ["FencesExpire"] = new(Rule.LeasesExclude, ApplicationCourses.Options, ApplicationCourses.Hold),
+        ["CursorsSavedEarly"] = new(Rule.ProcessorsMirror, ApplicationCourses.Options, ApplicationCourses.Process),
         ["OperationIdsUnseen"] = new(Rule.UpdatesApplyOnce, WalletCourse.Options, WalletCourse.DebitThroughFaults),
         ["CallersShareOneQueue"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodSharedClient),
         ["BucketsShareOneLimit"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodCoordinators),
@@ -88,6 +92,8 @@ internal static class Courses
         ["LateFoundersCountAsLost"] = new(Rule.TrueLosses, new(Nodes: 3) { HasLateFounder = true }, StartLateFounder),
         ["OldStoresTrustedInOutages"] = new(Rule.DeletedStaysDeleted, DisasterSite.OptionsOf(nodes: 5, hasSingle: false), run =>
             new DisasterRun(new DisasterSite(run.Cluster)).RollBackBesideLostDisk()),
+        ["StoresSeemVolatile"] = new(Rule.NothingHidden, DisasterSite.OptionsOf(nodes: 4, hasSingle: false), run =>
+            new DisasterRun(new DisasterSite(run.Cluster)).LoseAllButOneDisk()),
     };
 
     /// <returns>The key's primaries, which run but have no room for the hints.</returns>

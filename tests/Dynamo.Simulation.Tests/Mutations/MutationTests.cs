@@ -71,7 +71,6 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.Progress, "hung-disks+ComparisonsOutwaitDeadlines" },
         { Rule.NotOutvoted, "full-disks+FullNodesVote" },
         { Rule.TrueLosses, "refills+GapsOverstated" },
-        { Rule.NothingHidden, "disasters+StoresSeemVolatile" },
         { Rule.NothingDestroyed, "disasters+DiscardsForced" },
         { Rule.SafeStops, "restarts+StopLeasesNotKept" },
         { Rule.SafeStops, "restarts+GapsNotReported" },
@@ -125,7 +124,8 @@ public sealed class MutationTests(ITestOutputHelper output)
     public void Each_promise_of_the_manual_names_a_rule_and_one_of_its_mutations()
     {
         var tested = Mutations.Select(row => $"| `{row[0]}` | `{((string)row[1]).Split('+')[1]}` |")
-            .Concat(Courses.ByMutation.Select(course => $"| `{course.Value.Rule}` | `{course.Key}` |")).ToArray();
+            .Concat(Courses.ByMutation.Select(course => $"| `{course.Value.Rule}` | `{course.Key}` |"))
+            .Concat(Enum.GetNames<Linearizable.LedgerMutation>().Select(name => $"| `{Rule.LedgersAgree}` | `{name}` |")).ToArray();
         var promises = File.ReadLines(RulesPage())
             .SkipWhile(line => !line.StartsWith('|')).TakeWhile(line => line.StartsWith('|')).Skip(2).ToArray();
 

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Akka.Actor;
 using Dynamo.Core.Linearizable;
 using Dynamo.Core.Membership;
@@ -45,8 +46,28 @@ internal static class BucketMutations
             case (WireMutation.ProtectionIgnored, AuditNote note): return note with { Buckets = [] };
             case (WireMutation.OperationIdsUnseen, ClientReplies replies):
                 return replies with { Replies = [.. replies.Replies.Select(WithOtherOperationIds)] };
+            case (>= WireMutation.LinesNotStored and <= WireMutation.CursorsSavedEarly, ClientBatch batch):
+                return new ClientBatch(
+                    [.. batch.Requests.Select(request => request is PutRequest put ? Broken(put, process.World.Mutation) : request)]);
             default: return message;
         }
+    }
+
+    private static PutRequest Broken(PutRequest put, WireMutation mutation) =>
+        (mutation, put.Key.Bucket, Encoding.UTF8.GetString(put.Key.SortKey)) switch
+        {
+            (WireMutation.LinesNotStored, LedgerUsers.Lines, _) => put with { IsDelete = true, Value = default, Terms = null, Content = null },
+            (WireMutation.LeasesExpireEarly, _, "") when put.Terms?.TtlMs > 0 => put with { Terms = put.Terms with { TtlMs = 1000 } },
+            (WireMutation.FencesExpire, _, "fence") => put with { Terms = put.Terms! with { TtlMs = 1000 } },
+            (WireMutation.CursorsSavedEarly, _, "cursor") => put with { Value = FromNow(put.Value) },
+            _ => put,
+        };
+
+    private static byte[] FromNow(ReadOnlyMemory<byte> checkpoint)
+    {
+        var json = JsonNode.Parse(checkpoint.Span)!;
+        json["cursor"] = Client.DynamoWatch.Now;
+        return Encoding.UTF8.GetBytes(json.ToJsonString());
     }
 
     private static ClientReply WithOtherOperationIds(ClientReply reply)

@@ -400,4 +400,16 @@ public enum WireMutation
 
     /// <summary>A client does not recognise the ids in the operation logs that it reads.</summary>
     OperationIdsUnseen,
+
+    /// <summary>A node acknowledges the put of a ledger's line, and stores a delete.</summary>
+    LinesNotStored,
+
+    /// <summary>A lease's key gets a TTL of one second.</summary>
+    LeasesExpireEarly,
+
+    /// <summary>A lease's fencing number gets a TTL of one second.</summary>
+    FencesExpire,
+
+    /// <summary>A feed processor's saved cursor is ahead of its handler.</summary>
+    CursorsSavedEarly,
 }
