@@ -25,8 +25,7 @@ public sealed class CutOffDropTests : IDisposable
     [Fact]
     public async Task No_lookup_misses_a_record_and_the_index_is_rebuilt()
     {
-        if (OldProgramsFactAttribute.Folder is { } previous) Server.Program = Path.Combine(previous, "host", "dynamo-host");
-        await _cluster.StartAsync();
+        await StartWithOldServerAsync();
         await using var admin = DynamoAdmin.Open(new());
         await Waiting.UntilAsync(() => Settling.IsWholeAsync(_cluster, admin), Limit);
         await using var client = await Cli.ConnectAsync(new DynamoClientOptions { Contacts = [Server.Address], Timeout = Timeout });
@@ -47,6 +46,22 @@ public sealed class CutOffDropTests : IDisposable
     {
         _cluster.Dispose();
         _http.Dispose();
+    }
+
+    // Founders of two releases cannot create a cluster together.
+    private async Task StartWithOldServerAsync()
+    {
+        var previous = OldProgramsFactAttribute.Folder is { } folder ? Path.Combine(folder, "host", "dynamo-host") : Programs.Host;
+        foreach (var node in _cluster.Nodes) node.Program = previous;
+        await _cluster.StartAsync();
+        await using var admin = DynamoAdmin.Open(new());
+        await Waiting.UntilAsync(() => Settling.IsWholeAsync(_cluster, admin), Limit);
+        foreach (var node in _cluster.Nodes.Where(node => node != Server && node.Program != Programs.Host))
+        {
+            await node.StopAsync();
+            node.Program = Programs.Host;
+            await node.StartAsync();
+        }
     }
 
     private async Task FillAsync(DynamoAdmin admin, DynamoClient client)
