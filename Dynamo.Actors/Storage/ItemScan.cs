@@ -53,6 +53,8 @@ internal sealed class ItemScan(ItemsRequest request, IStorageEngine engine, Dama
 
     private (ListedKey Listed, VersionSet? Set)? Read(StorageKey item)
     {
+        if (!request.WantsSets && engine.Find(new RecordKey(item)) is { } cached)
+            return (new(item, cached.Digest(item), !cached.Versions.IsGone(nowMs)), null);
         if (!request.WantsSets)
             return damaged.TrySummary(engine, item) is { } summary
                 ? (new(item, summary.Digest, summary.IsLive(nowMs)), null)

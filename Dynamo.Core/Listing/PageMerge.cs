@@ -39,21 +39,34 @@ internal static class PageMerge
         foreach (var page in pages)
             if (!page.IsEnd && (bound is not { } least || order(page.ScannedTo!.Value, least) < 0)) bound = page.ScannedTo;
 
-        var held = new SortedDictionary<StorageKey, List<ListedKey>>(Comparer<StorageKey>.Create(order));
-        foreach (var key in pages.SelectMany(p => p.Keys))
-        {
-            if (bound is { } end && order(key.Key, end) > 0) continue;
-            if (!held.TryGetValue(key.Key, out var here)) held[key.Key] = here = [];
-            here.Add(key);
-        }
         var merged = ImmutableArray.CreateBuilder<MergedKey>();
-        foreach (var (key, here) in held)
+        var places = new int[pages.Count];
+        while (Least(pages, places, order) is { } next && (bound is not { } end || order(next.Key, end) <= 0))
         {
-            var isSame = here.Count == pages.Count && here.All(h => h.Digest == here[0].Digest);
-            if (isSame && !here.Any(h => h.IsLive)) continue;
+            var (same, live) = (0, 0);
+            for (var i = 0; i < places.Length; i++)
+            {
+                if (HeadOf(pages[i], places[i]) is not { } head || head.Key != next.Key) continue;
+                if (head.Digest == next.Digest) same++;
+                if (head.IsLive) live++;
+                places[i]++;
+            }
+            if (same == pages.Count && live == 0) continue;
             if (merged.Count == max) return new MergedPage(merged.ToImmutable(), merged[^1].Key, IsEnd: false);
-            merged.Add(new MergedKey(key, isSame && here.All(h => h.IsLive)));
+            merged.Add(new MergedKey(next.Key, IsSure: same == pages.Count && live == pages.Count));
         }
-        return new MergedPage(merged.ToImmutable(), bound, IsEnd: bound is null);
+        return new MergedPage(merged.DrainToImmutable(), bound, IsEnd: bound is null);
+    }
+
+    private static ListedKey? HeadOf(ReplicaPage page, int place) => place < page.Keys.Length ? page.Keys[place] : null;
+
+    private static ListedKey? Least(IReadOnlyList<ReplicaPage> pages, int[] places, Comparison<StorageKey> order)
+    {
+        ListedKey? least = null;
+        for (var i = 0; i < places.Length; i++)
+        {
+            if (HeadOf(pages[i], places[i]) is { } head && (least is null || order(head.Key, least.Value.Key) < 0)) least = head;
+        }
+        return least;
     }
 }

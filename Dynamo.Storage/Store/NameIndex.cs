@@ -15,6 +15,9 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     private const int MinMatchesToScan = 16;
     private const long RowsPerLookup = 4;
 
+    // A scan of the summaries across slices gets this many rows for each match, up to a maximum.
+    private const int FirstCredit = 64, CreditPerMatch = 16, MaxCredit = 256;
+
     private const int MaxVainSeeks = 8;
     private const long MaxSkippedSummaries = 32_000;
 
@@ -25,7 +28,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     private int _preloadedSlices;
     private int _vainSeeks;
 
-    private int FirstSlice => Math.Max(RowKeys.SliceOf(range.First), RowKeys.SliceOf(range.After?.Token ?? default));
+    private int FirstSlice { get; } = Math.Max(RowKeys.SliceOf(range.First), RowKeys.SliceOf(range.After?.Token ?? default));
 
     /// <inheritdoc cref="IStorageEngine.ListKeys"/>
     /// <param name="hasItems">False spares the seeks for items.</param>
@@ -34,8 +37,19 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
         var (prefix, page, maxSorted) = (new KeyPrefix(plain), new List<KeySummary>(), (2L * max) + 64);
         byte[][] starts = hasItems && plain.Length > 0 ? [prefix.Plain, prefix.OfItems] : [plain];
         var empty = new EmptySlices(rows, starts, RowKeys.SliceOf(range.Last), preloader);
+        var (nextScan, scanInterval) = (0, 1);
         for (var slice = FirstSlice; slice <= RowKeys.SliceOf(range.Last) && page.Count < max; slice = NextSlice(slice))
         {
+            if (slice >= nextScan)
+            {
+                var before = page.Count;
+                if (ScanWhileFrequent(slice, prefix, page, max) is not { } last) break;
+                range = range with { After = last };
+                slice = RowKeys.SliceOf(last.Token);
+                // The rarer the keys are, the later comes the next try.
+                scanInterval = page.Count - before > MinMatchesToScan ? 1 : 4 * scanInterval;
+                nextScan = slice + scanInterval;
+            }
             if (empty.Contains(slice)) continue;
             PreloadSlices(slice, plain);
             var matches = new List<StorageKey>();
@@ -121,6 +135,24 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
             });
             return page;
         }
+    }
+
+    /// <returns>The last key that was looked at. Null: the page is full, or the range has ended.</returns>
+    private StorageKey? ScanWhileFrequent(int slice, KeyPrefix prefix, List<KeySummary> page, int max)
+    {
+        StorageKey? last = null;
+        var credit = FirstCredit;
+        ScanSummaries(slice, RowKeys.SliceOf(range.Last), summary =>
+        {
+            if (prefix.Matches(summary.Key))
+            {
+                page.Add(summary);
+                credit = Math.Min(credit + CreditPerMatch, MaxCredit);
+            }
+            if (--credit == 0) last = summary.Key;
+            return page.Count < max && credit > 0;
+        });
+        return last;
     }
 
     // Most slices of a small store are empty. In a large store the first seeks skip nothing, and no more follow.
