@@ -381,6 +381,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         if (_cluster.Conflict is { } conflict) _completions.Refused(conflict);
         if (!isUsed) return;
         _completions.Directory = directory;
+        if (_cluster.IsInsideContact) _router.Home = _router.NodeAt(_options.Contacts[0]);
         RefreshEvery(DirectoryQuestions.IntervalFor(directory.State, _options.RefreshInterval));
         if (isFirst) _completions.Connected();
         _queue.Open(Now);

@@ -48,6 +48,9 @@ internal sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     /// <summary>A node that gets requests only if no other does, because the client is about to reconnect to it.</summary>
     internal NodeId? Avoided { get; set; }
 
+    /// <summary>The node in which the client runs, and which it reaches without a connection.</summary>
+    public NodeId? Home { get; set; }
+
     /// <summary>The cluster is known, and none of its members answers this client.</summary>
     public bool IsAlone => State is { } state && !state.Present.Any(m => Reach.Answers(m.Id));
 
@@ -159,6 +162,7 @@ internal sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     {
         if (State is not { Ring.Serving.IsNone: false } state) return null;
         var replicas = Placement.For(state, key, n).Primaries;
+        if (Home is { } home && replicas.Contains(home) && IsPrompt(home, now)) return home;
         var most = Math.Clamp((inFlight + 1) / 2, LeastTogether, MostTogether);
         foreach (var node in replicas)
             if (backlogOf(node).Waiting is var together && together > 0 && together < most && IsPrompt(node, now)) return node;

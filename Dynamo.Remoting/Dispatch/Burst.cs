@@ -39,10 +39,12 @@ internal sealed class Burst
     }
 
     /// <summary>Runs an item at the end of this thread's burst; outside a burst, on a thread of the pool.</summary>
-    internal static void Later(IThreadPoolWorkItem item)
+    /// <param name="item">The item.</param>
+    /// <param name="goesFirst">A pool thread runs it before the work that waits in the pool's shared queue.</param>
+    internal static void Later(IThreadPoolWorkItem item, bool goesFirst = true)
     {
         if (t_current is { _isOpen: true } burst) burst._items.Enqueue(item);
-        else Enqueue(item, preferLocal: true);
+        else Enqueue(item, preferLocal: goesFirst);
     }
 
     /// <summary>Runs on this thread the items that wait for a pool thread, of which there may be none.</summary>

@@ -15,7 +15,10 @@ internal sealed class BurstExecutorConfigurator(Config config, IDispatcherPrereq
     {
         var max = Config.GetInt("burst-executor.max-threads", 0);
         var backlog = Config.GetInt("burst-executor.backlog", BurstExecutor.UsualBacklog);
-        return new BurstExecutor(id, max > 0 ? max : BurstExecutor.UsualThreads, backlog);
+        return new BurstExecutor(id, max > 0 ? max : BurstExecutor.UsualThreads, backlog)
+        {
+            IsFifo = Config.GetBoolean("burst-executor.fifo"),
+        };
     }
 }
 
@@ -34,6 +37,9 @@ internal sealed class BurstExecutor(string id, int maxThreads, int backlog = Bur
 
     /// <summary>The default maximum of threads: half of the processors.</summary>
     public static int UsualThreads { get; } = Math.Max(1, Environment.ProcessorCount / 2);
+
+    /// <summary>A woken thread starts after the pool's queued work, so that the turns which that work adds run together.</summary>
+    public bool IsFifo { get; init; }
 
     private readonly ConcurrentQueue<IRunnable> _turns = new();
     private int _threads;
@@ -78,7 +84,7 @@ internal sealed class BurstExecutor(string id, int maxThreads, int backlog = Bur
     {
         try
         {
-            Burst.Later(this);
+            Burst.Later(this, goesFirst: !IsFifo);
         }
         // A queue could not grow. While a thread is counted that never started, no later turn would wake one.
         catch (OutOfMemoryException)
