@@ -28,8 +28,9 @@ internal sealed class Contender : IAsyncDisposable
     private int _lastKey;
     private int _lastSession;
 
-    private Contender(string title, LoadedSystem system, IStoreClient client)
+    private Contender(string title, LoadedSystem system, IStoreClient client, IFeatures? features)
     {
+        Features = features;
         Title = title;
         System = system;
         _client = client;
@@ -46,6 +47,9 @@ internal sealed class Contender : IAsyncDisposable
 
     public LoadedSystem System { get; }
 
+    /// <summary>Null: the system has none of the feature rows.</summary>
+    public IFeatures? Features { get; }
+
     public bool HasCache => _cache is not null;
 
     private IDistributedCache Cache => _cache ?? throw new InvalidOperationException($"{Title} has no cache");
@@ -58,11 +62,15 @@ internal sealed class Contender : IAsyncDisposable
         {
             var addresses = system.Nodes.Addresses;
             if (rival is not null)
-                return new(rival.Title, system, await rival.ConnectAsync([.. addresses.Select(int.Parse)]));
+            {
+                var client = await rival.ConnectAsync([.. addresses.Select(int.Parse)]);
+                return new(rival.Title, system, client, client is PostgresClient postgres ? new PostgresFeatures(postgres) : null);
+            }
             var product = $"AkkaDynamo {build.Label}".TrimEnd();
-            if (name == Http)
-                return new($"{product}, HTTP", system, new HttpStoreClient(await HttpKeys.UrlsOfAsync(addresses)));
-            return new($"{product}, .NET client", system, new DynamoStoreClient(system.Dynamo));
+            if (name != Http)
+                return new($"{product}, .NET client", system, new DynamoStoreClient(system.Dynamo), new DynamoFeatures(system));
+            var urls = await HttpKeys.UrlsOfAsync(addresses);
+            return new($"{product}, HTTP", system, new HttpStoreClient(urls), new HttpFeatures(urls, new(system)));
         }
         catch
         {
@@ -123,6 +131,7 @@ internal sealed class Contender : IAsyncDisposable
         try
         {
             await _services.DisposeAsync();
+            if (Features is not null) await Features.DisposeAsync();
             await _client.DisposeAsync();
         }
         finally

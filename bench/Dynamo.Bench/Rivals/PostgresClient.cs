@@ -47,6 +47,16 @@ internal sealed class PostgresClient(int port) : IStoreClient
         return value => ReplaceAsync(key, value, version);
     }
 
+    /// <summary>Copies every value of every row out, as the other clients do.</summary>
+    public async Task ReadAllAsync(string sql, params NpgsqlParameter[] parameters)
+    {
+        await using var query = _reads.CreateCommand(sql);
+        query.Parameters.AddRange(parameters);
+        await using var rows = await query.ExecuteReaderAsync();
+        var values = new object[rows.FieldCount];
+        while (await rows.ReadAsync()) rows.GetValues(values);
+    }
+
     // Without UseWAL the table is unlogged: a crash empties it, and the standbys never have it.
     public void AddCache(IServiceCollection services) => services.AddDistributedPostgresCache(options =>
     {
@@ -73,7 +83,7 @@ internal sealed class PostgresClient(int port) : IStoreClient
         if (rows == 0) throw new ChangedKeyException("postgres", key);
     }
 
-    private async Task<int> WriteAsync(string sql, params NpgsqlParameter[] parameters)
+    public async Task<int> WriteAsync(string sql, params NpgsqlParameter[] parameters)
     {
         await using var command = _writes.CreateCommand(sql);
         command.Parameters.AddRange(parameters);

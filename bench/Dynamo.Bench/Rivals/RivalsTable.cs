@@ -12,7 +12,7 @@ internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int round
     private readonly Turns _turns = new([.. contenders.Select(contender => contender.System)]);
 
     /// <returns>The rates, for the chart.</returns>
-    public async Task<IReadOnlyList<ChartBar>> RunAsync(IEnumerable<RivalsRow> rows)
+    public async Task<IReadOnlyList<ChartBar>> RunAsync(IEnumerable<RivalsRow> rows, IEnumerable<FeatureRow> features)
     {
         var bars = new List<ChartBar>();
         _turns.Begin();
@@ -23,6 +23,7 @@ internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int round
             if (row.IsLone) await MeasureLatencyAsync(row);
             else bars.AddRange(await MeasureRateAsync(row));
         }
+        foreach (var feature in features) await MeasureFeatureAsync(feature);
         _turns.Row("Peak RSS of a node, MiB", system => system.IsProduct ? $"{system.PeakBytesOfNodes.Max() >> 20:N0}" : "");
         _turns.Row("Requests that were retried", system => system.Retries);
         return bars;
@@ -44,6 +45,30 @@ internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int round
         Task<Throughput> RunTurnAsync(LoadedSystem system) => row.IsSkewed
             ? system.RunSkewedForAsync(Turns.Turn, key => row.Request(_contenderOf[system], key))
             : system.RunForAsync(Turns.Turn, key => row.Request(_contenderOf[system], key));
+    }
+
+    private async Task MeasureFeatureAsync(FeatureRow row)
+    {
+        var requests = new Dictionary<LoadedSystem, Func<int, Task>>();
+        await _turns.EachAsync(async system =>
+        {
+            if (_contenderOf[system].Features is { } features && await features.PrepareAsync(row.Id) is { } request)
+                requests[system] = request;
+        });
+        var turns = new Turns([.. requests.Keys]);
+        // The warm-up.
+        await turns.TakeAsync([0, 1], (system, _) => RunTurnAsync(system));
+        var phases = await turns.RepeatAsync(RunTurnAsync, rounds);
+        _turns.Row(row.Title, system => $"{phases.GetValueOrDefault(system)}");
+
+        async Task<Throughput> RunTurnAsync(LoadedSystem system)
+        {
+            var usual = system.InFlight;
+            system.InFlight = row.InFlight;
+            var done = await system.RunOnNumbersAsync(Task.Delay(Turns.Turn), FeatureRow.Keys, requests[system]);
+            system.InFlight = usual;
+            return done;
+        }
     }
 
     private Task ImportAsync(Turns turns) => turns.EachAsync(async system =>

@@ -1,0 +1,57 @@
+using Npgsql;
+using static Dynamo.Bench.Rivals.FeatureRow;
+
+namespace Dynamo.Bench.Rivals;
+
+/// <summary>Each feature as one prepared statement. A repeatable update is one that also inserts its id.</summary>
+internal sealed class PostgresFeatures(PostgresClient client) : IFeatures
+{
+    private const string Once =
+        "with line as (insert into lines values ($1, 1) on conflict do nothing returning cents) "
+        + "update wallets set cents = wallets.cents + line.cents from line";
+
+    private static readonly string Schema = $"""
+        create table wallets as select 0::bigint cents;
+        create table lines (id bigint primary key, cents bigint);
+        create table plain (k bigint primary key, n bigint, v text) with (fillfactor = 90);
+        insert into plain select g, 0, repeat('x', 100) from generate_series(0, {Keys - 1}) g;
+        create table entries as select 0 k, g s, repeat('x', 100) v from generate_series(0, {Items - 1}) g;
+        alter table entries add primary key (k, s);
+        create table people as select g k, jsonb_build_object('mail', 'm' || g % {Terms}, 'revision', 0) v
+        from generate_series(0, {Items - 1}) g;
+        alter table people add primary key (k);
+        create index on people ((v->>'mail'));
+        create table sets as select k, 'member-' || lpad(m::text, 8, '0') m
+        from generate_series(0, {Sets - 1}) k, generate_series(0, {SetSize - 1}) m;
+        alter table sets add primary key (k, m)
+        """;
+
+    private bool _isLoaded;
+    private long _lastId;
+
+    public async Task<Func<int, Task>?> PrepareAsync(string row)
+    {
+        if (!_isLoaded) await client.WriteAsync(Schema);
+        _isLoaded = true;
+        await client.WriteAsync("vacuum analyze");
+        return row switch
+        {
+            "hot-update" => _ => client.WriteAsync("update wallets set cents = cents + 1"),
+            "hot-once" or "hot-ledger" => _ => client.WriteAsync(Once, Number(Interlocked.Increment(ref _lastId))),
+            "overwrite" => key => client.WriteAsync("update plain set v = repeat('y', 100) where k = $1", Number(key)),
+            "counter" => key => client.WriteAsync("update plain set n = n + 1 where k = $1", Number(key)),
+            "set-get" => key => client.ReadAllAsync("select m from sets where k = $1", Number(key % Sets)),
+            "query" => key => client.ReadAllAsync(
+                $"select s, v from entries where k = 0 and s >= $1 order by s limit {Page}", Number(key % (Items - Page))),
+            "listing" => _ => client.ReadAllAsync("select k from plain order by k"),
+            "lookup" => key => client.ReadAllAsync(
+                "select k, v from people where v->>'mail' = $1", new NpgsqlParameter<string> { TypedValue = $"m{key % Terms}" }),
+            _ => key => client.WriteAsync(
+                "update people set v = jsonb_set(v, '{revision}', to_jsonb($2)) where k = $1", Number(key % Items), Number(key)),
+        };
+    }
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private static NpgsqlParameter<long> Number(long value) => new() { TypedValue = value };
+}
