@@ -198,8 +198,8 @@ public sealed partial class DynamoBucket<T>
     {
         ArgumentNullException.ThrowIfNull(condition);
         ArgumentNullException.ThrowIfNull(mutate);
-        var update = new Update(this, key, (current, _) => new(condition(current.Value)), mutate, keepsTtl);
-        return await update.RunAsync(settings, maxTries, TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
+        var update = new PlainUpdate<T>(this, key, condition, mutate);
+        return await update.RunAsync(settings, keepsTtl, maxTries, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Reads many keys, some at a time, and gives each result as it comes. A key that fails does not end the others.</summary>
@@ -297,8 +297,8 @@ public sealed partial class DynamoBucket<T>
         CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(mutate);
-        var update = new Update(this, key, static (_, _) => new(true), mutate, keepsTtl);
-        var outcome = await update.RunAsync(settings, maxTries, TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
+        var update = new PlainUpdate<T>(this, key, static _ => true, mutate);
+        var outcome = await update.RunAsync(settings, keepsTtl, maxTries, cancellation).ConfigureAwait(false);
         return outcome.Current;
     }
 
@@ -340,6 +340,8 @@ public sealed partial class DynamoBucket<T>
             settings = (settings ?? RequestSettings.Default) with { ContentType = type, OwnsValue = ownsValue };
         return WithDemand(settings);
     }
+
+    internal T Decoded(ReadOnlyMemory<byte> bytes) => _codec.Decode(bytes);
 
     internal T[] Decoded(string key, GetResult got)
     {

@@ -44,15 +44,21 @@ public sealed class OperationLog
 
     internal LedgerLog? Ledger { get; }
 
-    internal bool IsStoredAs(OperationLog? copy) =>
-        copy is not null && copy.Id == Id && copy.Count == Count && copy.Latest.SequenceEqual(Latest, StringComparer.Ordinal)
-        && (copy.Ledger is null) == (Ledger is null);
+    /// <inheritdoc/>
+    public override bool Equals(object? obj) => obj is OperationLog other && other.Id == Id && other.Count == Count
+        && other.Latest.SequenceEqual(Latest, StringComparer.Ordinal)
+        && (Ledger is null ? other.Ledger is null : Ledger.HasStateOf(other.Ledger));
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Id, Count);
 
     internal bool Has(string operationId) => Latest.Contains(operationId, StringComparer.Ordinal);
 
     /// <param name="since">An earlier log of the key. Null: it had none.</param>
+    /// <param name="unstored">So many of its last operations may never have been stored.</param>
     /// <returns>Null: this log has the id of each of its operations since then.</returns>
-    internal string? WhyForgotten(OperationLog? since) => WhyForgotten(passed: since?.Id == Id ? Count - since.Count : Count);
+    internal string? WhyForgotten(OperationLog? since, int unstored) =>
+        WhyForgotten(passed: since?.Id == Id ? Count - Math.Max(0, since.Count - unstored) : Count);
 
     /// <returns>Null: this log has the ids of so many last operations.</returns>
     internal string? WhyForgotten(long passed) =>

@@ -3,23 +3,28 @@ namespace Dynamo.Client.Typed;
 /// <summary>One call of <see cref="DynamoLedger{T, TLine}.CloseAsync"/>.</summary>
 internal sealed class LedgerClosing<T, TLine>(
     DynamoLedger<T, TLine> ledger, Func<T?, bool> condition, T closed, CancellationToken cancellation)
-    : DynamoBucket<T>.Operation(ledger.Documents, ledger.Key, "the closing")
+    : Operation<T>(ledger.Documents, ledger.Key, "the closing")
 {
+    private HashSet<string> _written = [];
+
+    protected override object? Family => null;
+
     public async Task<bool> CloseAsync(TimeSpan? retryFor)
     {
-        var update = await RunAsync(retryFor, DynamoLedger<T, TLine>.Settings, keepsTtl: false, cancellation).ConfigureAwait(false);
+        var update = await RetryAsync(retryFor, DynamoLedger<T, TLine>.Settings, keepsTtl: false, cancellation).ConfigureAwait(false);
         return ledger.LogOf(update.Current).IsClosed;
     }
 
-    protected override async ValueTask<bool> DecideAsync(Versioned<T> current, RequestSettings turn)
+    public override async Task PrepareAsync(UpdateRound<T> round) =>
+        _written = await ledger.Lines.CompleteAsync(ledger.LogToChange(Bucket.Resolved(Key, round.Read)), round.Turn).ConfigureAwait(false);
+
+    protected override Change<T>? Decide(Versioned<T> current, UpdateRound<T> round)
     {
-        var log = ledger.LogToChange(current);
-        if (log.IsClosed) return false;
-        if (IsInDoubt && Attempt!.IsUnchanged(current)) return true;
+        var log = ledger.LogOf(current);
+        if (log.IsClosed) return null;
+        if (IsInDoubt && Attempt!.IsUnchanged(current)) return Attempt.Change;
         IsInDoubt = false;
-        if (!condition(current.Value)) return false;
-        var completed = await ledger.Lines.CompleteAsync(log, turn, cancellation).ConfigureAwait(false);
-        Prepare(current, closed, new(completed with { IsClosed = true }), ledger.Member);
-        return true;
+        if (!condition(current.Value)) return null;
+        return Prepare(round, closed, new(log.Without(_written) with { IsClosed = true }), ledger.Member);
     }
 }

@@ -25,12 +25,16 @@ internal sealed class LedgerLines<TLine>(DynamoCollection<TLine> items)
         _bucket.Client.PutAsync(KeyOf(line.Id), line.Line, context, _bucket.WithType(MajorityIn(turn)), cancellation);
 
     /// <summary>Writes the pending lines, and the lines of some former ids again.</summary>
-    /// <returns>The log without the ids whose writes were acknowledged.</returns>
-    public async Task<LedgerLog> CompleteAsync(LedgerLog log, RequestSettings turn, CancellationToken cancellation)
+    /// <returns>The ids whose writes were acknowledged.</returns>
+    public async Task<HashSet<string>> CompleteAsync(LedgerLog log, RequestSettings turn)
     {
+        // Its lines may be being erased.
+        if (log.IsClosed) return [];
+        // Several calls may wait for this.
+        var cancellation = CancellationToken.None;
         var written = await Task.WhenAll([.. log.Pending.Select(WriteAsync), .. log.DueFormer.Select(RewriteAsync)])
             .ConfigureAwait(false);
-        return log.Without(written.OfType<string>().ToHashSet(StringComparer.Ordinal));
+        return written.OfType<string>().ToHashSet(StringComparer.Ordinal);
 
         // A line that the get finds may be on a minority. The get only keeps the put from adding a sibling.
         async Task<string?> WriteAsync(PendingLine line)

@@ -26,6 +26,9 @@ internal sealed record LedgerLog(string Name, long Count, IReadOnlyList<PendingL
     public static LedgerLog Of(OperationLog? log, string name) =>
         log?.Ledger ?? new(name, log?.Count ?? 0, [], log?.Latest ?? [], IsClosed: false);
 
+    public bool HasStateOf(LedgerLog? other) => other?.IsClosed == IsClosed && other.Pending.Count == Pending.Count
+        && Pending.Zip(other.Pending).All(lines => lines.First.Line.Span.SequenceEqual(lines.Second.Line.Span));
+
     public LedgerLog With(PendingLine line) => this with { Count = Count + 1, Pending = [.. Pending, line] };
 
     /// <summary>The former ids that were due and are left go to the end, so that each gets its turn.</summary>

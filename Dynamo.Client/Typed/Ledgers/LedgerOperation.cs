@@ -6,7 +6,7 @@ namespace Dynamo.Client.Typed;
 internal sealed class LedgerOperation<T, TLine>(
     DynamoLedger<T, TLine> ledger, string id, Func<T?, bool> condition, Func<T?, (T Document, TLine Line)> change,
     Func<TLine, bool> isSameRequest, CancellationToken cancellation)
-    : DynamoBucket<T>.Operation(ledger.Documents, ledger.Key, $"the operation {id}")
+    : Operation<T>(ledger.Documents, ledger.Key, $"the operation {id}")
 {
     private readonly LedgerLines<TLine> _lines = ledger.Lines;
 
@@ -16,12 +16,17 @@ internal sealed class LedgerOperation<T, TLine>(
     private GetResult? _stored;
     private Versioned<T>? _later;
 
+    // The ids whose lines the last round has written.
+    private DynamoResult<HashSet<string>>? _written;
+
     // The line of the latest attempt.
     private TLine? _line;
 
+    protected override object? Family => IsInDoubt ? null : _lines.Name;
+
     public async Task<LedgerOutcome<T, TLine>> ApplyAsync(TimeSpan? retryFor)
     {
-        var update = await RunAsync(retryFor, DynamoLedger<T, TLine>.Settings, keepsTtl: false, cancellation).ConfigureAwait(false);
+        var update = await RetryAsync(retryFor, DynamoLedger<T, TLine>.Settings, keepsTtl: false, cancellation).ConfigureAwait(false);
         if (update.IsWritten)
         {
             // If this put fails, the line stays pending. Reads show it, and the next call writes it.
@@ -35,29 +40,32 @@ internal sealed class LedgerOperation<T, TLine>(
         return Repeated(_later!, _lines.Decoded(id, _stored));
     }
 
-    protected override async ValueTask<bool> DecideAsync(Versioned<T> current, RequestSettings turn)
+    public override async Task PrepareAsync(UpdateRound<T> round)
     {
-        var log = ledger.LogToChange(current);
-        var completing = DynamoResult.OfAsync(_lines.CompleteAsync(log, turn, cancellation));
+        round.Shared ??= DynamoResult.OfAsync(_lines.CompleteAsync(ledger.LogToChange(Bucket.Resolved(Key, round.Read)), round.Turn));
+        // Only now: an id that had left the log before the document's get has its line on a majority.
+        _stored = await _lines.GetAsync(id, round.Turn, cancellation).ConfigureAwait(false);
+        // The line may be younger than the first get, and the caller must see a document that has the operation.
+        if (_stored.IsFound) _later = await Bucket.GetAsync(Key, round.Turn, cancellation).ConfigureAwait(false);
+        _written = await ((Task<DynamoResult<HashSet<string>>>)round.Shared).ConfigureAwait(false);
+    }
+
+    protected override Change<T>? Decide(Versioned<T> current, UpdateRound<T> round)
+    {
+        var log = ledger.LogOf(current);
         _pending = log.Pending.FirstOrDefault(line => line.Id == id);
         _isInLog = _pending is not null || log.Former.Contains(id, StringComparer.Ordinal);
-        // Only now: an id that had left the log before the document's get has its line on a majority.
-        if (_pending is null) _stored = await _lines.GetAsync(id, turn, cancellation).ConfigureAwait(false);
-        var completed = await completing.ConfigureAwait(false);
-        if (_pending is not null) return false;
-        // The line may be younger than the first get, and the caller must see a document that has the operation.
-        if (_stored!.IsFound) _later = await Bucket.GetAsync(Key, turn, cancellation).ConfigureAwait(false);
-        if (_stored.IsFound || _isInLog) return false;
+        if (_isInLog || _stored!.IsFound) return null;
         // The earlier put may take effect after this get, so the condition must not refuse the operation now.
-        if (IsInDoubt && Attempt!.IsUnchanged(current)) return true;
+        if (IsInDoubt && Attempt!.IsUnchanged(current)) return Attempt.Change;
         IsInDoubt = false;
-        if (log.IsClosed || !condition(current.Value)) return false;
+        if (log.IsClosed || !condition(current.Value)) return null;
         var (document, line) = change(current.Value);
         if (!isSameRequest(line))
             throw new InvalidOperationException($"isSameRequest rejects the line that the change of the operation {id} has made");
-        Prepare(current, document, new(completed.OrThrow().With(_lines.Encoded(id, line))), ledger.Member);
+        if (round.Changes == 0) log = log.Without(_written!.OrThrow());
         _line = line;
-        return true;
+        return Prepare(round, document, new(log.With(_lines.Encoded(id, line))), ledger.Member);
     }
 
     private LedgerOutcome<T, TLine> Repeated(Versioned<T> current, TLine line) => isSameRequest(line)

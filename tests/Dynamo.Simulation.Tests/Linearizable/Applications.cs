@@ -4,7 +4,7 @@ using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Linearizable;
 
-/// <summary>Gives a run two instances that share ledgers, a lease and a feed processor, and are paused now and then.</summary>
+/// <summary>Gives a run two instances that share ledgers, a hot key, a lease and a feed processor, and are paused now and then.</summary>
 internal static class Applications
 {
     public static Application In(SimSite site)
@@ -18,6 +18,7 @@ internal static class Applications
         var clients = Array.ConvertAll(names, name => cluster.Client(name, resendsPuts: false));
         var ledgers = new LedgerUsers(world.Tally, wallets: 2, retryFor: TimeSpan.FromSeconds(5), world.Seed);
         var (leases, view) = (new LeaseUsers(world.Tally), new ProcessedView(world.Tally));
+        var hotKey = new HotKeyUsers(world.Tally);
         List<Violation> found = [];
         return new(Feature.Linearizable, RunAsync, CheckAsync, () => found.Concat(leases.Violations))
         {
@@ -32,6 +33,7 @@ internal static class Applications
             return Task.WhenAll(
             [
                 PauseAsync(), ProcessedView.WriteAsync(clients[0], IsOver), .. clients.Select(client => leases.RunAsync(client, IsOver)),
+                .. clients.Select(client => hotKey.RunAsync(client, IsOver)),
                 .. clients.Select(client => ledgers.RunAsync(client, () => world.Delay(TimeSpan.FromSeconds(2)), IsOver)),
             ]);
         }
@@ -49,6 +51,7 @@ internal static class Applications
             }
         }
 
-        async Task CheckAsync() => found.AddRange([.. await view.CheckAsync(clients[0]), .. await ledgers.CheckAsync(clients[0])]);
+        async Task CheckAsync() => found.AddRange(
+            [.. await view.CheckAsync(clients[0]), .. await ledgers.CheckAsync(clients[0]), .. await hotKey.CheckAsync(clients[0])]);
     }
 }

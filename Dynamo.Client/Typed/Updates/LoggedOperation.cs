@@ -3,49 +3,52 @@ namespace Dynamo.Client.Typed;
 /// <summary>One call of <see cref="DynamoBucket{T}.UpdateOnceAsync"/>, which has only the log to recognise its id.</summary>
 internal sealed class LoggedOperation<T>(
     DynamoBucket<T> bucket, string key, string id, OperationLogMember<T> member, Func<T?, bool> condition, Func<T?, T> change)
-    : DynamoBucket<T>.Operation(bucket, key, $"the operation {id}")
+    : Operation<T>(bucket, key, $"the operation {id}")
 {
     // Whether a get has lacked the id, and the log of the latest such get.
     private bool _hasRead;
     private OperationLog? _readLog;
 
+    // The changes that this log had from a put that may have failed.
+    private int _unstoredChanges;
+
     // Why the last get has led to no put.
     private bool _wasApplied;
     private string? _whyUnknown;
 
+    protected override object? Family => IsInDoubt ? null : typeof(LoggedOperation<T>);
+
     public async Task<OperationOutcome<T>> ApplyAsync(
         TimeSpan? retryFor, RequestSettings? settings, bool keepsTtl, CancellationToken cancellation)
     {
-        var update = await RunAsync(retryFor, settings, keepsTtl, cancellation).ConfigureAwait(false);
+        var update = await RetryAsync(retryFor, settings, keepsTtl, cancellation).ConfigureAwait(false);
         if (_whyUnknown is not null) throw new DynamoOutcomeUnknownException($"{Unknown}: {_whyUnknown}");
         if (update.IsWritten) return new(OperationStatus.Applied, update.Current);
         return new(_wasApplied ? OperationStatus.AlreadyApplied : OperationStatus.Refused, update.Current);
     }
 
-    protected override ValueTask<bool> DecideAsync(Versioned<T> current, RequestSettings turn) => new(Decide(current));
-
-    private bool Decide(Versioned<T> current)
+    protected override Change<T>? Decide(Versioned<T> current, UpdateRound<T> round)
     {
         var log = member.Access.Of(current);
         _wasApplied = log is not null && log.Has(id);
-        if (_wasApplied) return false;
+        if (_wasApplied) return null;
         if (log?.Ledger is { } ledger) throw ledger.Refusal(Bucket.Subject(Key));
         if (IsInDoubt)
         {
             // The earlier put may take effect after this get, so the condition must not refuse the operation now.
-            if (Attempt!.IsUnchanged(current, Clock.Now, member.TombstoneGrace)) return true;
+            if (Attempt!.IsUnchanged(current, Clock.Now, member.TombstoneGrace)) return Attempt.Change;
             _whyUnknown = Attempt.WhyUnknown(current.IsFound, log);
-            if (_whyUnknown is not null) return false;
+            if (_whyUnknown is not null) return null;
             IsInDoubt = false;
         }
         // Another call with the same id may have applied the operation since the last get.
-        _whyUnknown = _hasRead ? log?.WhyForgotten(since: _readLog) : null;
-        if (_whyUnknown is not null) return false;
+        _whyUnknown = _hasRead ? log?.WhyForgotten(since: _readLog, _unstoredChanges) : null;
+        if (_whyUnknown is not null) return null;
         _hasRead = true;
         _readLog = log;
-        if (!condition(current.Value)) return false;
+        _unstoredChanges = round.Changes;
+        if (!condition(current.Value)) return null;
         log ??= new($"{DynamoClient.NewIdOf(Bucket.Client):x16}", count: 0, latest: []);
-        Prepare(current, change(current.Value), log.With(id, member.Remembers), member.Access);
-        return true;
+        return Prepare(round, change(current.Value), log.With(id, member.Remembers), member.Access);
     }
 }

@@ -2,10 +2,11 @@ namespace Dynamo.Client.Typed;
 
 /// <summary>A conditional put of an operation, and what a later get proves about that put if it got no response.</summary>
 /// <param name="Basis">The get from which the put was made.</param>
-/// <param name="Value">The put's value.</param>
+/// <param name="Change">The value after the operation.</param>
 /// <param name="Log">The log in that value.</param>
+/// <param name="CountBefore">The count of the basis's log, or less. Earlier operations may share the put.</param>
 /// <param name="MadeAt">By the client's monotonic clock, before the put was first sent.</param>
-internal sealed record OperationAttempt<T>(Versioned<T> Basis, T Value, OperationLog Log, TimeSpan MadeAt)
+internal sealed record OperationAttempt<T>(GetResult Basis, Change<T> Change, OperationLog Log, long CountBefore, TimeSpan MadeAt)
 {
     /// <summary>Whether nothing has written the key since the basis, so that the put may still take effect.</summary>
     public bool IsUnchanged(Versioned<T> current, TimeSpan now, TimeSpan tombstoneGrace)
@@ -27,7 +28,7 @@ internal sealed record OperationAttempt<T>(Versioned<T> Basis, T Value, Operatio
     {
         if (!isFound) return "the key has no value, and may have been deleted or have expired since";
         if (log is null) return "the value has no operation log";
-        if (log.Id != Log.Id || log.Count < Log.Count - 1) return "the value has another operation log";
-        return log.WhyForgotten(passed: log.Count - (Log.Count - 1));
+        if (log.Id != Log.Id || log.Count < CountBefore) return "the value has another operation log";
+        return log.WhyForgotten(passed: log.Count - Math.Max(0, CountBefore));
     }
 }

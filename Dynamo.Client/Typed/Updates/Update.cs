@@ -1,0 +1,102 @@
+using Dynamo.Core.Indexes;
+
+namespace Dynamo.Client.Typed;
+
+/// <summary>A value that an update wants to write, and its bytes.</summary>
+internal sealed record Change<T>(T Value, ReadOnlyMemory<byte> Bytes);
+
+/// <summary>
+/// One caller's read, change and conditional put of a key. In a linearizable bucket, the updates that wait for a key
+/// share one <see cref="UpdateRound{T}"/> (docs/decisions/requests.md#updates-of-a-hot-key-combine).
+/// </summary>
+internal abstract class Update<T>(DynamoBucket<T> bucket, string key)
+{
+    public DynamoBucket<T> Bucket => bucket;
+
+    public string Key => key;
+
+    public ClientClock Clock { get; } = ClientClock.Of(bucket.Client);
+
+    /// <summary>Only updates of an equal family share a round. Null: this one shares none.</summary>
+    protected abstract object? Family { get; }
+
+    /// <summary>Makes the update's own requests, after the round's get and beside those of its other updates.</summary>
+    public virtual Task PrepareAsync(UpdateRound<T> round) => Task.CompletedTask;
+
+    /// <param name="got">The round's get, with the changes of its earlier updates.</param>
+    /// <param name="round">The round.</param>
+    /// <returns>What the update has seen, and its change. Null: it declines.</returns>
+    public (Versioned<T> Current, Change<T>? Change) DecideOn(GetResult got, UpdateRound<T> round)
+    {
+        var current = bucket.Resolved(key, got);
+        var change = Decide(current, round);
+        if (change is not null && WhyHides(got) is { } reason) throw new NotSupportedException($"{bucket.Subject(key)}: {reason}");
+        return (current, change);
+    }
+
+    /// <param name="settings">Overrides of the bucket's options for each request.</param>
+    /// <param name="keepsTtl">The expiry stays exactly.</param>
+    /// <param name="conflicts">Repeats a round that has lost a race.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    public async Task<UpdateOutcome<T>> RunAsync(
+        RequestSettings? settings, bool keepsTtl, Conflicts conflicts, CancellationToken cancellation)
+    {
+        var own = new UpdateCall<T>(this, settings ?? RequestSettings.Default, keepsTtl, cancellation);
+        if (bucket.Client is not DynamoClient client || !client.IsLinearizable(bucket.Name))
+            return (await TryRoundsAsync(own.Settings, others: null).ConfigureAwait(false)).OrThrow();
+
+        // Only one put of the key can succeed at a time, and each other one would cost a round.
+        var waiting = WaitingUpdates<T>.Of(client);
+        var kind = Family is null || own.Settings.WaitFor != default
+            ? (object)own
+            : (bucket.Key(key), bucket.WithType(own.Settings), keepsTtl, Family);
+        waiting.Add(own, kind);
+        try
+        {
+            var turn = client.InTurnAsync(bucket.Key(key), kind: null, LeadAsync, settings, cancellation);
+            var result = await turn.WaitAsync(cancellation).ConfigureAwait(false);
+            if (result.IsDone) return result.Value;
+            // The wait for the turn may have ended while another caller's round has this update.
+            await waiting.Withdraw(own).WaitAsync(cancellation).ConfigureAwait(false);
+            return await (own.Outcome ?? throw result.Error).ConfigureAwait(false);
+        }
+        finally
+        {
+            _ = waiting.Withdraw(own);
+        }
+
+        async Task<DynamoResult<UpdateOutcome<T>>> LeadAsync(RequestSettings turn)
+        {
+            _ = waiting.Withdraw(own);
+            if (own.Outcome is { } shared) return new(await shared.ConfigureAwait(false), null);
+            return await TryRoundsAsync(turn, waiting).ConfigureAwait(false);
+        }
+
+        Task<DynamoResult<UpdateOutcome<T>>> TryRoundsAsync(RequestSettings turn, WaitingUpdates<T>? others) =>
+            conflicts.TryRunAsync(() => new UpdateRound<T>(own, turn).RunAsync(others));
+    }
+
+    /// <returns>Null: the update declines.</returns>
+    protected abstract Change<T>? Decide(Versioned<T> current, UpdateRound<T> round);
+
+    private string? WhyHides(GetResult got) => bucket.Client is DynamoClient { State: { } state }
+        ? bucket.StoredNames?.WhyHides(IndexGeneration.DeclaredIn(state, bucket.Name), got.Values)
+        : null;
+}
+
+/// <summary>The update of <see cref="DynamoBucket{T}.UpdateIfAsync"/> and its siblings.</summary>
+internal sealed class PlainUpdate<T>(DynamoBucket<T> bucket, string key, Func<T?, bool> condition, Func<T?, T> mutate)
+    : Update<T>(bucket, key)
+{
+    protected override object Family => typeof(PlainUpdate<T>);
+
+    public Task<UpdateOutcome<T>> RunAsync(RequestSettings? settings, bool keepsTtl, int maxTries, CancellationToken cancellation) =>
+        RunAsync(settings, keepsTtl, new Conflicts(Clock, cancellation) { MaxTries = maxTries }, cancellation);
+
+    protected override Change<T>? Decide(Versioned<T> current, UpdateRound<T> round)
+    {
+        if (!condition(current.Value)) return null;
+        var next = mutate(current.Value);
+        return new(next, Bucket.Encoded(next));
+    }
+}

@@ -1,0 +1,145 @@
+namespace Dynamo.Client.Typed;
+
+/// <summary>One get of a key, the changes of one or more updates in order, and one conditional put.</summary>
+/// <param name="leader">The call that makes the requests.</param>
+/// <param name="turn">The settings of those requests.</param>
+internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
+{
+    private readonly DynamoBucket<T> _bucket = leader.Update.Bucket;
+    private readonly ClientClock _clock = leader.Update.Clock;
+    private readonly List<Decision> _decisions = [];
+    private TimeSpan _began;
+
+    // A later call may have begun after a write that the get has not seen.
+    private long _lastCallBeforeGet;
+
+    /// <summary>The settings of requests in the key's turn.</summary>
+    public RequestSettings Turn => turn;
+
+    /// <summary>The key as it is stored.</summary>
+    public GetResult Read { get; private set; } = null!;
+
+    /// <summary>The number of updates that have changed the value so far.</summary>
+    public int Changes { get; private set; }
+
+    /// <summary>The requests that the round's updates make only once for all of them.</summary>
+    public Task? Shared { get; set; }
+
+    /// <param name="waiting">Null: the leader runs alone.</param>
+    /// <returns>The leader's outcome, or the failure of a put that has had no effect.</returns>
+    public async Task<DynamoResult<UpdateOutcome<T>>> RunAsync(WaitingUpdates<T>? waiting)
+    {
+        _began = _clock.Now;
+        _lastCallBeforeGet = waiting?.LastNumber ?? long.MaxValue;
+        var fresh = RequestSettings.Fresh(_bucket.WithDemand(turn));
+        Read = await _bucket.Client.GetAsync(_bucket.Key(leader.Update.Key), fresh, leader.Cancellation).ConfigureAwait(false);
+        var ended = new TaskCompletionSource();
+        var others = waiting?.Take(leader, ended.Task) ?? [];
+        DynamoException? failure;
+        try
+        {
+            failure = await DecideAndPutAsync([leader, .. others]).ConfigureAwait(false);
+        }
+        finally
+        {
+            waiting?.GiveBack(others);
+            ended.SetResult();
+        }
+        if (leader.Outcome is { } outcome) return new(await outcome.ConfigureAwait(false), null);
+        // Another caller's change may have made the value too large.
+        if (failure is DynamoBadRequestException && Changes > 1)
+            return await new UpdateRound<T>(leader, turn).RunAsync(waiting: null).ConfigureAwait(false);
+        return new(null, failure);
+    }
+
+    private async Task<DynamoException?> DecideAndPutAsync(UpdateCall<T>[] calls)
+    {
+        var prepared = Array.ConvertAll(calls, call => call.Update.PrepareAsync(this));
+        await Task.WhenAll(prepared).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var got = Read;
+        foreach (var (call, preparation) in calls.Zip(prepared))
+        {
+            var decision = Decide(call, preparation, got);
+            _decisions.Add(decision);
+            if (decision.Change is not { } change) continue;
+            Changes++;
+            got = Read with { Values = [change.Bytes], Metadata = [new(null, null, TtlAfter(PutSettings()))] };
+        }
+        // A put that others share must not end with the leader's cancellation.
+        var cancellation = calls.Length == 1 ? leader.Cancellation : CancellationToken.None;
+        var settings = PutSettings();
+        var put = Changes == 0 ? null : await TryPutAsync(got.Values[0], settings, cancellation).ConfigureAwait(false);
+        foreach (var decision in _decisions) decision.Call.Outcome = OutcomeOf(decision, put, settings);
+        return put?.Error;
+    }
+
+    private Decision Decide(UpdateCall<T> call, Task preparation, GetResult got)
+    {
+        var decision = new Decision(call, Changes);
+        if (call == leader || call.Context is null) Run(null);
+        else ExecutionContext.Run(call.Context, Run, null);
+        return decision;
+
+        void Run(object? unused)
+        {
+            try
+            {
+                call.Cancellation.ThrowIfCancellationRequested();
+                preparation.GetAwaiter().GetResult();
+                (decision.Current, decision.Change) = call.Update.DecideOn(got, this);
+            }
+            catch (Exception e)
+            {
+                decision.Error = e;
+            }
+        }
+    }
+
+    private RequestSettings PutSettings() => KeptMetadata.WithExpiry(
+        KeptMetadata.WithContent(turn, Read.Metadata), Read, leader.KeepsTtl, elapsed: _clock.Now - _began);
+
+    private TimeSpan? TtlAfter(RequestSettings put)
+    {
+        var cluster = (_bucket.Client as DynamoClient)?.KnownDirectory;
+        var bucketTtlMs = cluster?.State.OptionsOf(_bucket.Name, cluster.Defaults).TtlMs ?? 0;
+        return KeptMetadata.TtlAfter(put, TimeSpan.FromMilliseconds(bucketTtlMs));
+    }
+
+    private Task<DynamoResult<PutResult>> TryPutAsync(ReadOnlyMemory<byte> value, RequestSettings settings, CancellationToken cancellation)
+    {
+        if (KeptMetadata.RemainingTtl(Read) <= _clock.Now - _began)
+        {
+            var expired = new DynamoConditionException("the value has expired since it was read", Read.Context);
+            return Task.FromResult(new DynamoResult<PutResult>(null, expired));
+        }
+        return DynamoResult.OfAsync(_bucket.Client.PutIfUnchangedAsync(
+            _bucket.Key(leader.Update.Key), value, Read.Context, _bucket.WithType(settings), cancellation));
+    }
+
+    /// <returns>Null: the call has had no effect, and must run again.</returns>
+    private Task<UpdateOutcome<T>>? OutcomeOf(Decision decision, DynamoResult<PutResult>? put, RequestSettings settings)
+    {
+        var hasSeenAll = decision.EarlierChanges + (decision.Change is null ? 0 : 1) == Changes;
+        // With the put's context, a caller could replace later callers' changes that it has never seen.
+        var context = put is { IsDone: true } && hasSeenAll ? put.Value.Context : Read.Context;
+        if (decision.Change is { } change)
+        {
+            if (put!.Error is { } error) return error.MayHaveTakenEffect ? Task.FromException<UpdateOutcome<T>>(error) : null;
+            return Task.FromResult(new UpdateOutcome<T>(isWritten: true, new(true, change.Value, context, 1) { Ttl = TtlAfter(settings) }));
+        }
+        var restsOnGet = decision.EarlierChanges == 0 && decision.Call.Number <= _lastCallBeforeGet;
+        if (!restsOnGet && put is not { IsDone: true }) return null;
+        if (decision.Error is { } thrown) return Task.FromException<UpdateOutcome<T>>(thrown);
+        return Task.FromResult(new UpdateOutcome<T>(isWritten: false, decision.Current! with { Context = context }));
+    }
+
+    /// <summary>What one update has made of the value: a change, a refusal or an exception.</summary>
+    private sealed record Decision(UpdateCall<T> Call, int EarlierChanges)
+    {
+        public Versioned<T>? Current { get; set; }
+
+        public Change<T>? Change { get; set; }
+
+        public Exception? Error { get; set; }
+    }
+}
