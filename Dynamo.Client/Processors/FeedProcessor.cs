@@ -47,7 +47,7 @@ internal sealed class FeedProcessor<T>(
         }
     }
 
-    private static DynamoUnavailableException Lost() => new("it has lost its lease, or its cursor was changed");
+    private static DynamoUnavailableException Lost() => new("it could not renew its lease in time");
 
     private static DynamoLease Held(DynamoLease lease) => lease.IsHeld ? lease : throw Lost();
 
@@ -79,12 +79,17 @@ internal sealed class FeedProcessor<T>(
         var first = new Checkpoint(lease.Fence, DynamoWatch.Beginning, _clock.UtcNow);
         var saved = await SaveAsync(_ => lease.IsHeld, last => (last ?? first) with { Fence = lease.Fence }, stop).ConfigureAwait(false);
         health.Resumes(saved.CaughtUp);
+        if (_failures == 0) log.LogInformation("Feed processor {Name} runs in this instance", name);
         try
         {
             await foreach (var page in source.WatchAsync(saved.Cursor, options.Prefix, cancellation: stop).ConfigureAwait(false))
             {
                 var next = saved with { Cursor = page.Cursor, CaughtUp = page.IsCaughtUp ? _clock.UtcNow : saved.CaughtUp };
-                if (saved.Cursor == DynamoWatch.Beginning) await handler.StartOverAsync(Held(lease), stop).ConfigureAwait(false);
+                if (saved.Cursor == DynamoWatch.Beginning)
+                {
+                    log.LogInformation("Feed processor {Name} starts over, and reads the whole bucket {Bucket}", name, source.Name);
+                    await handler.StartOverAsync(Held(lease), stop).ConfigureAwait(false);
+                }
                 if (page.Changes.Count > 0) await handler.HandleAsync(page.Changes, Held(lease), stop).ConfigureAwait(false);
                 saved = await SaveAsync(IsOwn, _ => next, stop).ConfigureAwait(false);
                 health.Runs(saved.CaughtUp);
@@ -106,6 +111,7 @@ internal sealed class FeedProcessor<T>(
         var retry = new Retry(_clock, stop) { Limit = options.LeaseTtl };
         var update = await retry.RunAsync(() => _items.UpdateIfAsync(CursorItem, condition, next, LeaseKey.Permanent, cancellation: stop))
             .ConfigureAwait(false);
-        return update.IsWritten ? update.Current.Value! : throw Lost();
+        if (update.IsWritten) return update.Current.Value!;
+        throw update.Current.IsFound ? Lost() : new("its cursor was deleted");
     }
 }
