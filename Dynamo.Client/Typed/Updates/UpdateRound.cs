@@ -68,7 +68,8 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         // A put that others share must not end with the leader's cancellation.
         var cancellation = calls.Length == 1 ? leader.Cancellation : CancellationToken.None;
         var settings = PutSettings();
-        var put = Changes == 0 ? null : await TryPutAsync(got.Values[0], settings, cancellation).ConfigureAwait(false);
+        var put = Changes == 0 ? null
+            : await DynamoResult.OfAsync(PutAsync(got.Values[0], settings, cancellation)).ConfigureAwait(false);
         foreach (var decision in _decisions) decision.Call.Outcome = OutcomeOf(decision, put, settings);
         return put?.Error;
     }
@@ -105,15 +106,13 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         return KeptMetadata.TtlAfter(put, TimeSpan.FromMilliseconds(bucketTtlMs));
     }
 
-    private Task<DynamoResult<PutResult>> TryPutAsync(ReadOnlyMemory<byte> value, RequestSettings settings, CancellationToken cancellation)
+    private async Task<PutResult> PutAsync(ReadOnlyMemory<byte> value, RequestSettings settings, CancellationToken cancellation)
     {
         if (KeptMetadata.RemainingTtl(Read) <= _clock.Now - _began)
-        {
-            var expired = new DynamoConditionException("the value has expired since it was read", Read.Context);
-            return Task.FromResult(new DynamoResult<PutResult>(null, expired));
-        }
-        return DynamoResult.OfAsync(_bucket.Client.PutIfUnchangedAsync(
-            _bucket.Key(leader.Update.Key), value, Read.Context, _bucket.WithType(settings), cancellation));
+            throw new DynamoConditionException("the value has expired since it was read", Read.Context);
+        return await _bucket.Client
+            .PutIfUnchangedAsync(_bucket.Key(leader.Update.Key), value, Read.Context, _bucket.WithType(settings), cancellation)
+            .ConfigureAwait(false);
     }
 
     /// <returns>Null: the call has had no effect, and must run again.</returns>
