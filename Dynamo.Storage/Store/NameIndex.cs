@@ -15,7 +15,8 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     private const int MinMatchesToScan = 16;
     private const long RowsPerLookup = 4;
 
-    // A scan of the summaries across slices gets this many rows for each match, up to a maximum.
+    // A scan of the summaries across slices begins after a few matches. It gets more rows for each further one.
+    private const int MatchesBeforeScan = 4;
     private const int FirstCredit = 64, CreditPerMatch = 16, MaxCredit = 256;
 
     private const int MaxVainSeeks = 8;
@@ -40,7 +41,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
         var (nextScan, scanInterval) = (0, 1);
         for (var slice = FirstSlice; slice <= RowKeys.SliceOf(range.Last) && page.Count < max; slice = NextSlice(slice))
         {
-            if (slice >= nextScan)
+            if (slice >= nextScan && page.Count >= MatchesBeforeScan)
             {
                 var before = page.Count;
                 if (ScanWhileFrequent(slice, prefix, page, max) is not { } last) break;
