@@ -13,7 +13,7 @@ public sealed class DynamoLease : IAsyncDisposable
     private readonly CancellationTokenSource _ending = new();
     private readonly CancellationTokenSource _lost = new();
 
-    private readonly Task _keeping;
+    private readonly Task _renewing;
     private TimeSpan _until;
     private int _isDisposed;
 
@@ -23,7 +23,8 @@ public sealed class DynamoLease : IAsyncDisposable
         _clock = clock;
         _until = until;
         Fence = fence;
-        _keeping = Task.WhenAll(RenewAsync(), ExpireAsync());
+        _renewing = RenewAsync();
+        _ = ExpireAsync();
     }
 
     /// <summary>Higher than that of every earlier holder. Store it with each write that the lease protects.</summary>
@@ -51,9 +52,16 @@ public sealed class DynamoLease : IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) == 1) return;
         _ending.CancelInline();
-        // A callback of the holder may have thrown.
-        await _keeping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _key.TryReleaseAsync().ConfigureAwait(false);
+        try
+        {
+            _lost.CancelInline();
+        }
+        // A callback of the holder may throw.
+        finally
+        {
+            await _renewing.ConfigureAwait(false);
+            await _key.TryReleaseAsync().ConfigureAwait(false);
+        }
     }
 
     private async Task RenewAsync()

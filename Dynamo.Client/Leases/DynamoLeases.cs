@@ -19,7 +19,7 @@ public static class DynamoLeases
     /// <param name="name">The lease's key. Its item "fence" stays for good.</param>
     /// <param name="waitFor">How long to wait for another holder, or <see cref="Timeout.InfiniteTimeSpan"/>. Zero: not at all.</param>
     /// <param name="ttl">How long the lease outlives a holder that dies, from 1 second to 1 day. Null: 15 seconds.</param>
-    /// <param name="cancellation">Cancels the wait. It has no effect on a lease that the call has returned.</param>
+    /// <param name="cancellation">Cancels the wait between two tries. A try that has begun may still return a lease.</param>
     /// <returns>Null: another holder still has the lease.</returns>
     /// <exception cref="DynamoException">
     /// A request was rejected, or the cluster still fails after the wait and at least 15 seconds.
@@ -35,13 +35,22 @@ public static class DynamoLeases
         var clock = ClientClock.Of(client);
         var began = clock.Now;
         var retry = new Retry(clock, cancellation) { Limit = isEndless || waitFor > MinRetryTime ? waitFor : MinRetryTime };
-        return await retry.RunAsync(WaitAndTakeAsync).ConfigureAwait(false);
+        try
+        {
+            return await retry.RunAsync(WaitAndTakeAsync).ConfigureAwait(false);
+        }
+        catch
+        {
+            // The caller gets nothing to dispose.
+            await key.TryReleaseAsync().ConfigureAwait(false);
+            throw;
+        }
 
         async Task<DynamoLease?> WaitAndTakeAsync()
         {
             while (true)
             {
-                if (await key.TryTakeAsync(cancellation).ConfigureAwait(false) is var (fence, until))
+                if (await key.TryTakeAsync().ConfigureAwait(false) is var (fence, until))
                     return new(key, clock, fence, until);
                 var left = isEndless ? PollInterval : waitFor - (clock.Now - began);
                 if (left <= TimeSpan.Zero) return null;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Dynamo.Client.Typed;
 
 namespace Dynamo.Client.Leases;
@@ -19,19 +18,21 @@ internal sealed class LeaseKey(IDynamoClient client, string bucket, string name,
     private readonly ClientClock _clock = ClientClock.Of(client);
     private readonly RequestSettings _expiring = Permanent with { Ttl = ttl };
     private readonly string _holder = $"{Environment.MachineName}/{DynamoClient.NewIdOf(client):x16}";
+    private bool _mayHold;
 
     public TimeSpan Ttl => ttl;
 
+    /// <summary>Has no cancellation, because a put that is abandoned could land after the release.</summary>
     /// <returns>The fencing number, and the time on the clock until which the lease is held. Null: another holder has it.</returns>
-    public async Task<(long Fence, TimeSpan Until)?> TryTakeAsync(CancellationToken cancellation)
+    public async Task<(long Fence, TimeSpan Until)?> TryTakeAsync()
     {
-        var taken = await TryPutAsync(holder => holder is null || holder == _holder, cancellation).ConfigureAwait(false);
+        var taken = await TryPutAsync(holder => holder is null || holder == _holder, CancellationToken.None).ConfigureAwait(false);
         if (taken is null) return null;
-        var drawn = await _leases.Collection(name)
-            .UpdateAsync("fence", last => $"{NumberOf(last) + 1}", Permanent, cancellation: cancellation).ConfigureAwait(false);
+        var fences = client.Bucket(bucket, DynamoCodec.Document<long>()).RequireLinearizable().Collection(name);
+        var drawn = await fences.UpdateAsync("fence", last => last + 1, Permanent).ConfigureAwait(false);
         // Without this, a contender that has paused before its draw could get a higher number than its successor.
-        var confirmed = await TryRenewAsync(cancellation).ConfigureAwait(false);
-        if (confirmed is { } until && _clock.Now < taken) return (NumberOf(drawn.Value), until);
+        var confirmed = await TryRenewAsync(CancellationToken.None).ConfigureAwait(false);
+        if (confirmed is { } until && _clock.Now < taken) return (drawn.Value, until);
         throw new DynamoUnavailableException($"the lease {name} has expired while it was being taken") { IsTimeout = true };
     }
 
@@ -41,6 +42,7 @@ internal sealed class LeaseKey(IDynamoClient client, string bucket, string name,
     /// <summary>If this fails, the lease ends by its TTL.</summary>
     public async Task TryReleaseAsync()
     {
+        if (!_mayHold) return;
         var retry = new Retry(_clock, CancellationToken.None) { Limit = DynamoClient.TimeoutOf(client), RetriesConflicts = true };
         try
         {
@@ -52,8 +54,6 @@ internal sealed class LeaseKey(IDynamoClient client, string bucket, string name,
         }
     }
 
-    private static long NumberOf(string? fence) => long.Parse(fence ?? "0", CultureInfo.InvariantCulture);
-
     private async Task ReleaseAsync()
     {
         var got = await _leases.GetAsync(name, Permanent).ConfigureAwait(false);
@@ -63,8 +63,14 @@ internal sealed class LeaseKey(IDynamoClient client, string bucket, string name,
     private async Task<TimeSpan?> TryPutAsync(Func<string?, bool> condition, CancellationToken cancellation)
     {
         var sent = _clock.Now;
-        var update = await _leases.UpdateIfAsync(name, condition, _ => _holder, _expiring, cancellation: cancellation)
+        var update = await _leases.UpdateIfAsync(name, condition, Claim, _expiring, cancellation: cancellation)
             .ConfigureAwait(false);
         return update.IsWritten ? sent + (ttl * TrustedShare) : null;
+
+        string Claim(string? holder)
+        {
+            _mayHold = true;
+            return _holder;
+        }
     }
 }

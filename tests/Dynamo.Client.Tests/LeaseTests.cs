@@ -55,15 +55,34 @@ public sealed class LeaseTests(OneNode node) : IClassFixture<OneNode>, IAsyncLif
     {
         var leases = node.Client.Bucket(Bucket, DynamoCodec.Text);
         var lease = (await node.Client.TakeLeaseAsync(Bucket, _name, ttl: TimeSpan.FromSeconds(6)))!;
-        var lost = new TaskCompletionSource();
-        await using var registration = lease.Lost.Register(lost.SetResult);
+        var lost = new TaskCompletionSource<bool>();
+        await using var registration = lease.Lost.Register(() =>
+        {
+            var wasHeld = lease.IsHeld;
+            BlockingCalls.Run(() => lease.DisposeAsync().AsTask());
+            lost.SetResult(wasHeld);
+        });
 
         await leases.OverwriteAsync(_name, "operator");
 
-        await lost.Task.WaitAsync(Limit);
-        Assert.False(lease.IsHeld);
-        await lease.DisposeAsync();
+        Assert.False(await lost.Task.WaitAsync(Limit));
         Assert.Equal("operator", (await leases.GetAsync(_name)).Value);
+    }
+
+    [Fact]
+    public async Task A_take_that_is_cancelled_after_its_put_leaves_the_lease_free()
+    {
+        using var cancel = new CancellationTokenSource();
+        var client = DispatchProxy.Create<IDynamoClient, LossyClient>();
+        var faults = (LossyClient)client;
+        faults.Inner = node.Client;
+        faults.LoseNextPut(isStored: true, cancel.CancelAsync);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => client.TakeLeaseAsync(Bucket, _name, ttl: TimeSpan.FromHours(1), cancellation: cancel.Token));
+
+        await using var next = await node.Client.TakeLeaseAsync(Bucket, _name);
+        Assert.NotNull(next);
     }
 
     [Fact]

@@ -164,6 +164,8 @@ public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
 
         await RefusedAsync($"has its ledger in lines/{_key}", Wallets.UpdateOnceAsync(_key, "a", PlainLog, _ => true, w => w!));
         await RefusedAsync($"has its ledger in lines/{_key}", other.UpdateOnceAsync("a", _ => true, w => (w!, 1), _ => true));
+        var sharing = Wallets.Ledger($"{_key}-twin", Lines, w => w.Log, (w, log) => w with { Log = log });
+        await RefusedAsync("a collection of its own", sharing.UpdateOnceAsync("c", _ => true, _ => (new Wallet(1), 1), _ => true));
         await Wallets.UpdateAsync(_key, wallet => wallet!, new(Ttl: TimeSpan.FromHours(1)));
         await RefusedAsync("expires", BookAsync("c", 1));
 

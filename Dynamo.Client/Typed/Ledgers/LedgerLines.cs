@@ -24,6 +24,10 @@ internal sealed class LedgerLines<TLine>(DynamoCollection<TLine> items)
     public Task<PutResult> PutAsync(PendingLine line, DynamoContext context, RequestSettings? turn, CancellationToken cancellation) =>
         _bucket.Client.PutAsync(KeyOf(line.Id), line.Line, context, _bucket.WithType(MajorityIn(turn)), cancellation);
 
+    public async Task<bool> AnyAsync(RequestSettings turn, CancellationToken cancellation) =>
+        await items.QueryAsync(all => all with { Limit = 1, ErrorsPerItem = true }, MajorityIn(turn), cancellation)
+            .AnyAsync(cancellation).ConfigureAwait(false);
+
     /// <summary>Writes the pending lines, and the lines of some former ids again.</summary>
     /// <returns>The ids whose writes were acknowledged.</returns>
     public async Task<HashSet<string>> CompleteAsync(LedgerLog log, RequestSettings turn)

@@ -43,6 +43,7 @@ internal sealed class LedgerOperation<T, TLine>(
     public override async Task PrepareAsync(UpdateRound<T> round)
     {
         round.Shared ??= DynamoResult.OfAsync(_lines.CompleteAsync(ledger.LogToChange(Bucket.Resolved(Key, round.Read)), round.Turn));
+        if (!round.Read.IsFound) await RefuseForeignLinesAsync(round.Turn).ConfigureAwait(false);
         // Only now: an id that had left the log before the document's get has its line on a majority.
         _stored = await _lines.GetAsync(id, round.Turn, cancellation).ConfigureAwait(false);
         // The line may be younger than the first get, and the caller must see a document that has the operation.
@@ -66,6 +67,17 @@ internal sealed class LedgerOperation<T, TLine>(
         if (round.Changes == 0) log = log.Without(_written!.OrThrow());
         _line = line;
         return Prepare(round, document, new(log.With(_lines.Encoded(id, line))), ledger.Member);
+    }
+
+    // Their ids would pass for operations of this document.
+    private async Task RefuseForeignLinesAsync(RequestSettings turn)
+    {
+        if (!await _lines.AnyAsync(turn, cancellation).ConfigureAwait(false)) return;
+        if ((await Bucket.GetAsync(Key, turn, cancellation).ConfigureAwait(false)).IsFound) return;
+        throw DynamoBadRequestException.Of(new(
+            $"{Bucket.Subject(Key)} has no value, but {_lines.Name} has the lines of another or a deleted document: "
+            + "give each document a collection of its own",
+            "ledger", Code: FailureCodes.Unsupported));
     }
 
     private LedgerOutcome<T, TLine> Repeated(Versioned<T> current, TLine line) => isSameRequest(line)
