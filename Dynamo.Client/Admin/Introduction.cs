@@ -1,3 +1,4 @@
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -29,6 +30,8 @@ internal sealed class Introduction(NodeQuestions nodes, NodeAddress contact, Nod
                 throw new DynamoBadRequestException(refusal);
             if (nodes.Now - began > timeout) throw new DynamoUnavailableException($"node {theirs.Node} at {newcomer} did not become known to the cluster within {timeout.TotalSeconds:0.###}s");
             nodes.Introduce(contact, newcomer);
+            // A node that waits for a cluster trusts no caller, and may have no seeds.
+            if (ClusterId.Of(theirs.State) is null) nodes.Introduce(newcomer, ours.State.Members[ours.Node].Address);
             await nodes.Pause(Between, cancellation).ConfigureAwait(false);
             ours = await nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         }
