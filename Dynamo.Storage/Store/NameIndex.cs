@@ -26,6 +26,8 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     private const int MaxDeadLookups = 128;
     private const int MaxScannedSummaries = 8192;
 
+    // The part of the range that is left.
+    private KeyRange _rest = range;
     private int _preloadedSlices;
     private int _vainSeeks;
 
@@ -37,15 +39,15 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     {
         var (prefix, page, maxSorted) = (new KeyPrefix(plain), new List<KeySummary>(), (2L * max) + 64);
         byte[][] starts = hasItems && plain.Length > 0 ? [prefix.Plain, prefix.OfItems] : [plain];
-        var empty = new EmptySlices(rows, starts, RowKeys.SliceOf(range.Last), preloader);
+        var empty = new EmptySlices(rows, starts, RowKeys.SliceOf(_rest.Last), preloader);
         var (nextScan, scanInterval) = (0, 1);
-        for (var slice = FirstSlice; slice <= RowKeys.SliceOf(range.Last) && page.Count < max; slice = NextSlice(slice))
+        for (var slice = FirstSlice; slice <= RowKeys.SliceOf(_rest.Last) && page.Count < max; slice = NextSlice(slice))
         {
             if (slice >= nextScan && page.Count >= MatchesBeforeScan)
             {
                 var before = page.Count;
                 if (ScanWhileFrequent(slice, prefix, page, max) is not { } last) break;
-                range = range with { After = last };
+                _rest = _rest with { After = last };
                 slice = RowKeys.SliceOf(last.Token);
                 // The rarer the keys are, the later comes the next try.
                 scanInterval = page.Count - before > MinMatchesToScan ? 1 : 4 * scanInterval;
@@ -60,7 +62,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
                 return matches.Count <= maxSorted;
             });
             if (matches.Count == 0) empty.ProbeAfter(slice);
-            var left = range;
+            var left = _rest;
             if (matches.Count >= MinMatchesToScan)
             {
                 // Lookups take over once the scan has cost as much as they would, or runs into another collection.
@@ -69,7 +71,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
                 ScanSummaries(slice, slice, summary =>
                 {
                     if (prefix.Matches(summary.Key)) page.Add(summary);
-                    left = range with { After = summary.Key };
+                    left = _rest with { After = summary.Key };
                     return page.Count < max && --budget > 0;
                 });
                 if (budget > 0) continue;
@@ -103,7 +105,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     public List<KeySummary> OnePerBucket(long nowMs, int max)
     {
         var (page, buckets, dead) = (new List<KeySummary>(), new HashSet<string>(), 0);
-        for (var slice = FirstSlice; slice <= RowKeys.SliceOf(range.Last) && page.Count < max; slice++)
+        for (var slice = FirstSlice; slice <= RowKeys.SliceOf(_rest.Last) && page.Count < max; slice++)
         {
             PreloadSlices(slice, []);
             var found = new List<KeySummary>();
@@ -128,7 +130,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
         List<KeySummary> FinishInTokenOrder(int slice)
         {
             var scanned = 0;
-            ScanSummaries(slice, RowKeys.SliceOf(range.Last), summary =>
+            ScanSummaries(slice, RowKeys.SliceOf(_rest.Last), summary =>
             {
                 if (summary.IsLive(nowMs) && buckets.Add(summary.Key.Bucket)) page.Add(summary);
                 else if (++scanned == MaxScannedSummaries) page.Add(summary with { LiveUntilMs = 0 });
@@ -143,7 +145,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     {
         StorageKey? last = null;
         var credit = FirstCredit;
-        ScanSummaries(slice, RowKeys.SliceOf(range.Last), summary =>
+        ScanSummaries(slice, RowKeys.SliceOf(_rest.Last), summary =>
         {
             if (prefix.Matches(summary.Key))
             {
@@ -160,7 +162,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     private int NextSlice(int slice)
     {
         if (!rows.HasCheapSeeks || _vainSeeks == MaxVainSeeks) return slice + 1;
-        var next = RowKeys.SliceOf(range.Last) + 1;
+        var next = RowKeys.SliceOf(_rest.Last) + 1;
         ScanNames(RowKeys.Name(slice + 1, []), RowKeys.Name(next, []), key =>
         {
             next = Math.Max(slice + 1, RowKeys.SliceOf(key.Token));
@@ -175,7 +177,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     {
         var done = slice - FirstSlice;
         if (done < _preloadedSlices || rows.HasCheapSeeks || preloader is not { IsDiskSlow: true }) return;
-        var count = Math.Min(Math.Clamp(done, 1, ReadAhead.Window), RowKeys.SliceOf(range.Last) - slice + 1);
+        var count = Math.Min(Math.Clamp(done, 1, ReadAhead.Window), RowKeys.SliceOf(_rest.Last) - slice + 1);
         _preloadedSlices = done + count;
         Preload(count, index =>
         {
@@ -194,7 +196,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
         StorageKey? first = null;
         ScanNames(from, to, key =>
         {
-            if (range.Contains(key)) first = key;
+            if (_rest.Contains(key)) first = key;
             return first is null;
         });
         return first;
@@ -234,9 +236,9 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     private void ScanSummaries(int firstSlice, int lastSlice, Func<KeySummary, bool> visit)
     {
         const ulong withinSlice = (1UL << RowKeys.SliceShift) - 1;
-        var first = new Token(Math.Max(range.First.Value, (ulong)firstSlice << RowKeys.SliceShift));
-        var last = new Token(Math.Min(range.Last.Value, ((ulong)lastSlice << RowKeys.SliceShift) | withinSlice));
-        var (from, to) = RowKeys.Range(null, first, last, range.After);
+        var first = new Token(Math.Max(_rest.First.Value, (ulong)firstSlice << RowKeys.SliceShift));
+        var last = new Token(Math.Min(_rest.Last.Value, ((ulong)lastSlice << RowKeys.SliceShift) | withinSlice));
+        var (from, to) = RowKeys.Range(null, first, last, _rest.After);
         rows.Scan(Table.Summaries, from, to, (key, value) => visit(SummaryRow.Read(value).For(RowKeys.KeyIn(key))));
     }
 }

@@ -70,7 +70,7 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         var settings = PutSettings();
         var put = Changes == 0 ? null
             : await DynamoResult.OfAsync(PutAsync(got.Values[0], settings, cancellation)).ConfigureAwait(false);
-        foreach (var decision in _decisions) decision.Call.Outcome = OutcomeOf(decision, put, settings);
+        foreach (var decision in _decisions) Settle(decision, put, settings);
         return put?.Error;
     }
 
@@ -115,21 +115,24 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
             .ConfigureAwait(false);
     }
 
-    /// <returns>Null: the call has had no effect, and must run again.</returns>
-    private Task<UpdateOutcome<T>>? OutcomeOf(Decision decision, DynamoResult<PutResult>? put, RequestSettings settings)
+    /// <summary>A call that gets no outcome has had no effect, and must run again.</summary>
+    private void Settle(Decision decision, DynamoResult<PutResult>? put, RequestSettings settings)
     {
+        var (call, isStored) = (decision.Call, put is { IsDone: true });
         var hasSeenAll = decision.EarlierChanges + (decision.Change is null ? 0 : 1) == Changes;
         // With the put's context, a caller could replace later callers' changes that it has never seen.
-        var context = put is { IsDone: true } && hasSeenAll ? put.Value.Context : Read.Context;
+        var context = isStored && hasSeenAll ? put!.Value!.Context : Read.Context;
         if (decision.Change is { } change)
         {
-            if (put!.Error is { } error) return error.MayHaveTakenEffect ? Task.FromException<UpdateOutcome<T>>(error) : null;
-            return Task.FromResult(new UpdateOutcome<T>(isWritten: true, new(true, change.Value, context, 1) { Ttl = TtlAfter(settings) }));
+            var written = new Versioned<T>(true, change.Value, context, 1) { Ttl = TtlAfter(settings) };
+            if (isStored) call.End(new UpdateOutcome<T>(isWritten: true, written));
+            else if (put!.Error!.MayHaveTakenEffect) call.Fail(put.Error);
+            return;
         }
-        var restsOnGet = decision.EarlierChanges == 0 && decision.Call.Number <= _lastCallBeforeGet;
-        if (!restsOnGet && put is not { IsDone: true }) return null;
-        if (decision.Error is { } thrown) return Task.FromException<UpdateOutcome<T>>(thrown);
-        return Task.FromResult(new UpdateOutcome<T>(isWritten: false, decision.Current! with { Context = context }));
+        var restsOnGet = decision.EarlierChanges == 0 && call.Number <= _lastCallBeforeGet;
+        if (!restsOnGet && !isStored) return;
+        if (decision.Error is { } thrown) call.Fail(thrown);
+        else call.End(new UpdateOutcome<T>(isWritten: false, decision.Current! with { Context = context }));
     }
 
     /// <summary>What one update has made of the value: a change, a refusal or an exception.</summary>

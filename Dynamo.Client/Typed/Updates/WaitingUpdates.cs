@@ -18,7 +18,7 @@ internal sealed class UpdateCall<T>(Update<T> update, RequestSettings settings, 
     public ExecutionContext? Context { get; } = ExecutionContext.Capture();
 
     /// <summary>A completed task. Null: no round has settled the update.</summary>
-    public Task<UpdateOutcome<T>>? Outcome { get; set; }
+    public Task<UpdateOutcome<T>>? Outcome { get; private set; }
 
     /// <summary>Calls of an equal kind may share a round.</summary>
     public object? Kind { get; set; }
@@ -30,6 +30,10 @@ internal sealed class UpdateCall<T>(Update<T> update, RequestSettings settings, 
     public Task Round { get; set; } = Task.CompletedTask;
 
     public bool IsWithdrawn { get; set; }
+
+    public void End(UpdateOutcome<T> outcome) => Outcome = Task.FromResult(outcome);
+
+    public void Fail(Exception error) => Outcome = Task.FromException<UpdateOutcome<T>>(error);
 }
 
 /// <summary>A client's updates that wait for their keys' turns, and that the turn's holder may take along. Thread-safe.</summary>
