@@ -1,3 +1,5 @@
+using Dynamo.Client.Typed.Updates;
+
 namespace Dynamo.Client.Typed;
 
 public sealed partial class DynamoBucket<T>

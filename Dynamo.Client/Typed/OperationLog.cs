@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Dynamo.Client.Typed.Ledgers;
 
 namespace Dynamo.Client.Typed;
 

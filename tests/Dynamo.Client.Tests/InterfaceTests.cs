@@ -160,12 +160,13 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
         var bucket = node.Client.Bucket("nulls", DynamoCodec.Text);
         object[] targets =
             [node.Client, bucket, bucket.Collection("k"), bucket.DeclaredIndex("city"),
-                node.Client.DeclaredIndex("nulls", "city")];
+                node.Client.DeclaredIndex("nulls", "city"), bucket.Ledger("k", bucket.Collection("k"), _ => null, (text, _) => text)];
         var nullability = new NullabilityInfoContext();
         var calls = (
             from target in targets
-            from method in target.GetType()
+            from open in target.GetType()
                 .GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly)
+            let method = open.IsGenericMethod ? open.MakeGenericMethod(typeof(string)) : open
             from parameter in method.GetParameters()
             where !parameter.ParameterType.IsValueType
                 && (parameter.Name == "value" || nullability.Create(parameter).WriteState == NullabilityState.NotNull)
@@ -194,7 +195,7 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
         if (result is IAsyncEnumerable<DynamoKey> keys) await keys.AnyAsync();
     }
 
-    private static object? SampleOf(ParameterInfo parameter)
+    private object? SampleOf(ParameterInfo parameter)
     {
         if (parameter.HasDefaultValue) return parameter.DefaultValue;
         object[] samples =
@@ -203,6 +204,8 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
             new DynamoKey("k"), (DynamoSortKey)"s", new DynamoQuery("k"), Oslo,
             (Func<string?, string>)(_ => "v"), (Func<string?, bool>)(_ => true),
             new OperationLogMember<string>(_ => null, (text, _) => text, remembers: 1),
+            node.Client.Bucket("nulls", DynamoCodec.Text).Collection("k"), (Func<string?, (string, string)>)(_ => ("v", "v")),
+            (Func<string, OperationLog?>)(_ => null), (Func<string, OperationLog, string>)((text, _) => text),
         ];
         return Array.Find(samples, parameter.ParameterType.IsInstanceOfType);
     }

@@ -1,4 +1,6 @@
-namespace Dynamo.Client.Typed;
+using Dynamo.Client.Typed.Updates;
+
+namespace Dynamo.Client.Typed.Ledgers;
 
 /// <summary>One call of <see cref="DynamoLedger{T, TLine}.CloseAsync"/>.</summary>
 internal sealed class LedgerClosing<T, TLine>(

@@ -1,6 +1,7 @@
+using Dynamo.Client.Typed.Updates;
 using Dynamo.Core.Errors;
 
-namespace Dynamo.Client.Typed;
+namespace Dynamo.Client.Typed.Ledgers;
 
 /// <summary>One call of <see cref="DynamoLedger{T, TLine}.UpdateOnceAsync"/> (docs/decisions/linearizable.md#ledgers).</summary>
 internal sealed class LedgerOperation<T, TLine>(

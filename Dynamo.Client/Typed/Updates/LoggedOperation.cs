@@ -1,4 +1,4 @@
-namespace Dynamo.Client.Typed;
+namespace Dynamo.Client.Typed.Updates;
 
 /// <summary>One call of <see cref="DynamoBucket{T}.UpdateOnceAsync"/>, which has only the log to recognise its id.</summary>
 internal sealed class LoggedOperation<T>(

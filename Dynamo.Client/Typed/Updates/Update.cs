@@ -1,6 +1,6 @@
 using Dynamo.Core.Indexes;
 
-namespace Dynamo.Client.Typed;
+namespace Dynamo.Client.Typed.Updates;
 
 /// <summary>A value that an update wants to write, and its bytes.</summary>
 internal sealed record Change<T>(T Value, ReadOnlyMemory<byte> Bytes);

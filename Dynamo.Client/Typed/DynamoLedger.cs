@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Dynamo.Client.Typed.Ledgers;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Ring;
 
