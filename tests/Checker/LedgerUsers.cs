@@ -110,7 +110,8 @@ public sealed class LedgerUsers(Tally tally, int wallets, TimeSpan retryFor, int
         {
             request.Open--;
             if (outcome.Status == OperationStatus.Applied && ++request.Applications > 1) Report($"{request.Id} was applied twice");
-            if (wasBooked && outcome.Status != OperationStatus.AlreadyApplied) Report($"the repetition of {request.Id} was {outcome.Status}");
+            if (wasBooked && outcome.Status != OperationStatus.AlreadyApplied)
+                Report($"the repetition of {request.Id} was {outcome.Status}");
             if (!outcome.HasLine) return true;
             if (request.Line is null) _booked++;
             if ((request.Line ??= outcome.Line) != outcome.Line) Report($"{request.Id} has two lines");

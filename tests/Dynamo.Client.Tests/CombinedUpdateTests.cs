@@ -100,6 +100,23 @@ public sealed class CombinedUpdateTests(OneNode node) : IClassFixture<OneNode>, 
         Assert.Equal("ac", (await updates[2]).Value);
     }
 
+    [Fact]
+    public async Task An_id_is_recognised_although_an_earlier_operation_of_the_put_takes_it_out_of_the_log()
+    {
+        var lines = node.Client.Bucket("lines", DynamoCodec.Text).Collection(_key);
+        var ledger = node.Client.Bucket(Bucket, DynamoCodec.Document<Wallet>()).Ledger(_key, lines, w => w.Log, (_, log) => new(log));
+        await BookAsync("a");
+        // As if its process had died before it wrote the line.
+        await lines.RemoveAsync("a");
+
+        var statuses = await Task.WhenAll(Together(() => new[] { BookAsync("b"), BookAsync("a"), BookAsync("b") }));
+
+        Assert.Equal([OperationStatus.Applied, OperationStatus.AlreadyApplied, OperationStatus.AlreadyApplied], statuses);
+
+        async Task<OperationStatus> BookAsync(string id) =>
+            (await ledger.UpdateOnceAsync(id, _ => true, _ => (new(null), id), line => line == id)).Status;
+    }
+
     private Task<Versioned<string>> Append(string text, CancellationToken cancellation = default) =>
         Texts.UpdateAsync(_key, before => before + text, Patient, cancellation: cancellation);
 
@@ -112,4 +129,6 @@ public sealed class CombinedUpdateTests(OneNode node) : IClassFixture<OneNode>, 
         turn.SetResult(new(new object(), null));
         return calls;
     }
+
+    private sealed record Wallet(OperationLog? Log);
 }

@@ -92,6 +92,7 @@ public sealed class FeedProcessorTests(OneNode node) : IClassFixture<OneNode>
             }
         }
 
-        public Task StartOverAsync(DynamoLease lease, CancellationToken cancellation) => calls.WriteAsync("start over", cancellation).AsTask();
+        public Task StartOverAsync(DynamoLease lease, CancellationToken cancellation) =>
+            calls.WriteAsync("start over", cancellation).AsTask();
     }
 }

@@ -48,7 +48,8 @@ public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
 
         Assert.Equal((OperationStatus.AlreadyApplied, 10, 3), (again.Status, again.Line, again.Current.Value!.Cents));
         Assert.Equal(OperationStatus.Refused, await BookAsync("c", -4));
-        Assert.Equal($$$"""{"cents":3,"log":{"ledger":"lines/{{{_key}}}","count":2,"pending":[{"id":"b","line":"LTc="}]}}""", await JsonAsync());
+        Assert.Equal(
+            $$$"""{"cents":3,"log":{"ledger":"lines/{{{_key}}}","count":2,"pending":[{"id":"b","line":"LTc="}]}}""", await JsonAsync());
         Assert.Equal((1, null), await Lines.GetAsync("b") is var line ? (line.Siblings, line.Ttl) : default);
     }
 
@@ -114,7 +115,8 @@ public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
         Assert.Equal(["c", "b"], await IdsAsync(all => all with { Descending = true, Limit = 2 }));
         Assert.Equal(["c"], await IdsAsync(all => all with { Above = "b" }));
         Assert.False((await Lines.GetAsync("b")).IsFound);
-        await Assert.ThrowsAsync<DynamoUnavailableException>(() => Ledger.UpdateOnceAsync("d", _ => true, w => (w!, 0), _ => true, TimeSpan.Zero));
+        await Assert.ThrowsAsync<DynamoUnavailableException>(
+            () => Ledger.UpdateOnceAsync("d", _ => true, w => (w!, 0), _ => true, TimeSpan.Zero));
 
         Faults.FailsPlainPuts = false;
         Assert.Equal(OperationStatus.Refused, await BookAsync("d", -100));

@@ -17,7 +17,8 @@ internal sealed class LedgerOperation<T, TLine>(
     private GetResult? _stored;
     private Versioned<T>? _later;
 
-    // The ids whose lines the last round has written.
+    // The log that the last round has read, and the ids whose lines it has written.
+    private LedgerLog? _read;
     private DynamoResult<HashSet<string>>? _written;
 
     // The line of the latest attempt.
@@ -43,20 +44,22 @@ internal sealed class LedgerOperation<T, TLine>(
 
     public override async Task PrepareAsync(UpdateRound<T> round)
     {
-        round.Shared ??= DynamoResult.OfAsync(_lines.CompleteAsync(ledger.LogToChange(Bucket.Resolved(Key, round.Read)), round.Turn));
+        var completion = (Completion)(round.Shared ??= StartCompletion(round));
+        _read = completion.Log;
         if (!round.Read.IsFound) await RefuseForeignLinesAsync(round.Turn).ConfigureAwait(false);
         // Only now: an id that had left the log before the document's get has its line on a majority.
         _stored = await _lines.GetAsync(id, round.Turn, cancellation).ConfigureAwait(false);
         // The line may be younger than the first get, and the caller must see a document that has the operation.
         if (_stored.IsFound) _later = await Bucket.GetAsync(Key, round.Turn, cancellation).ConfigureAwait(false);
-        _written = await ((Task<DynamoResult<HashSet<string>>>)round.Shared).ConfigureAwait(false);
+        _written = await completion.Written.ConfigureAwait(false);
     }
 
     protected override Change<T>? Decide(Versioned<T> current, UpdateRound<T> round)
     {
         var log = ledger.LogOf(current);
-        _pending = log.Pending.FirstOrDefault(line => line.Id == id);
-        _isInLog = _pending is not null || log.Former.Contains(id, StringComparer.Ordinal);
+        // An earlier operation of the round may have dropped the id, whose line was then written after this call's get.
+        _pending = _read!.Pending.Concat(log.Pending).FirstOrDefault(line => line.Id == id);
+        _isInLog = _pending is not null || _read.Former.Contains(id, StringComparer.Ordinal);
         if (_isInLog || _stored!.IsFound) return null;
         // The earlier put may take effect after this get, so the condition must not refuse the operation now.
         if (IsInDoubt && Attempt!.IsUnchanged(current)) return Attempt.Change;
@@ -68,6 +71,12 @@ internal sealed class LedgerOperation<T, TLine>(
         if (round.Changes == 0) log = log.Without(_written!.OrThrow());
         _line = line;
         return Prepare(round, document, new(log.With(_lines.Encoded(id, line))), ledger.Member);
+    }
+
+    private Completion StartCompletion(UpdateRound<T> round)
+    {
+        var log = ledger.LogToChange(Bucket.Resolved(Key, round.Read));
+        return new(log, DynamoResult.OfAsync(_lines.CompleteAsync(log, round.Turn)));
     }
 
     // Their ids would pass for operations of this document.
@@ -86,4 +95,6 @@ internal sealed class LedgerOperation<T, TLine>(
         : throw DynamoBadRequestException.Of(new(
             $"another request has used the id {id} on {Bucket.Subject(Key)}: this one was not applied", "operationId",
             Code: FailureCodes.OperationMismatch));
+
+    private sealed record Completion(LedgerLog Log, Task<DynamoResult<HashSet<string>>> Written);
 }

@@ -22,8 +22,8 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
     /// <summary>The number of updates that have changed the value so far.</summary>
     public int Changes { get; private set; }
 
-    /// <summary>The requests that the round's updates make only once for all of them.</summary>
-    public Task? Shared { get; set; }
+    /// <summary>What the first of the round's updates has prepared for all of them.</summary>
+    public object? Shared { get; set; }
 
     /// <param name="waiting">Null: the leader runs alone.</param>
     /// <returns>The leader's outcome, or the failure of a put that has had no effect.</returns>

@@ -121,7 +121,8 @@ public class LedgerModel : DispatchProxy
     {
         await StepAsync();
         var present = ContextOf(_documents.GetValueOrDefault(key).Version);
-        if (context != present && _mutation != LedgerMutation.LedgerPutsUnconditional) throw new DynamoConditionException("changed", present);
+        if (context != present && _mutation != LedgerMutation.LedgerPutsUnconditional)
+            throw new DynamoConditionException("changed", present);
         var version = ++_writes;
         _documents[key] = (value, version);
         if (_mutation == LedgerMutation.ClosingDeletes && JsonNode.Parse(value)!["log"]!["closed"] is not null) _documents.Remove(key);

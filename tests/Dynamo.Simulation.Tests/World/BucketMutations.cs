@@ -56,7 +56,8 @@ internal static class BucketMutations
     private static PutRequest Broken(PutRequest put, WireMutation mutation) =>
         (mutation, put.Key.Bucket, Encoding.UTF8.GetString(put.Key.SortKey)) switch
         {
-            (WireMutation.LinesNotStored, LedgerUsers.Lines, _) => put with { IsDelete = true, Value = default, Terms = null, Content = null },
+            (WireMutation.LinesNotStored, LedgerUsers.Lines, _) =>
+                put with { IsDelete = true, Value = default, Terms = null, Content = null },
             (WireMutation.LeasesExpireEarly, _, "") when put.Terms?.TtlMs > 0 => put with { Terms = put.Terms with { TtlMs = 1000 } },
             (WireMutation.FencesExpire, _, "fence") => put with { Terms = put.Terms! with { TtlMs = 1000 } },
             (WireMutation.CursorsSavedEarly, _, "cursor") => put with { Value = FromNow(put.Value) },
