@@ -56,10 +56,8 @@ public sealed class OperationLog
     internal bool Has(string operationId) => Latest.Contains(operationId, StringComparer.Ordinal);
 
     /// <param name="since">An earlier log of the key. Null: it had none.</param>
-    /// <param name="unstored">So many of its last operations may never have been stored.</param>
     /// <returns>Null: this log has the id of each of its operations since then.</returns>
-    internal string? WhyForgotten(OperationLog? since, int unstored) =>
-        WhyForgotten(passed: since?.Id == Id ? Count - Math.Max(0, since.Count - unstored) : Count);
+    internal string? WhyForgotten(OperationLog? since) => WhyForgotten(passed: since?.Id == Id ? Count - since.Count : Count);
 
     /// <returns>Null: this log has the ids of so many last operations.</returns>
     internal string? WhyForgotten(long passed) =>

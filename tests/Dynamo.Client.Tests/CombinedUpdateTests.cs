@@ -38,15 +38,17 @@ public sealed class CombinedUpdateTests(OneNode node) : IClassFixture<OneNode>, 
     [Fact]
     public async Task Only_the_caller_fails_whose_function_throws_or_whose_value_is_too_large()
     {
+        var runs = 0;
         var updates = Together(() => new[]
         {
-            Append("a"), Texts.UpdateAsync(_key, _ => throw new TimeZoneNotFoundException(), Patient), Append("b"),
+            Append("a"), Texts.UpdateAsync(_key, _ => throw new TimeZoneNotFoundException(), Patient),
+            Texts.UpdateAsync(_key, text => $"{text}{++runs}", Patient),
             Append(new string('x', 2 << 20)),
         });
 
         await Assert.ThrowsAsync<TimeZoneNotFoundException>(() => updates[1]);
         await Assert.ThrowsAsync<DynamoBadRequestException>(() => updates[3]);
-        Assert.Equal(["a", "ab"], (await Task.WhenAll(updates[0], updates[2])).Select(result => result.Value));
+        Assert.Equal(["a", "a1"], (await Task.WhenAll(updates[0], updates[2])).Select(result => result.Value));
     }
 
     [Fact]
@@ -115,6 +117,47 @@ public sealed class CombinedUpdateTests(OneNode node) : IClassFixture<OneNode>, 
 
         async Task<OperationStatus> BookAsync(string id) =>
             (await ledger.UpdateOnceAsync(id, _ => true, _ => (new(null), id), line => line == id)).Status;
+    }
+
+    [Fact]
+    public async Task A_lost_race_makes_no_outcome_unknown_although_more_operations_share_the_put_than_the_log_remembers()
+    {
+        await using var rival = await node.Cluster.ConnectAsync();
+        var log = new OperationLogMember<Wallet>(w => w.Log, (_, next) => new(next), remembers: 3);
+        var isFirstTry = true;
+
+        var outcomes = await Task.WhenAll(Together(() => Enumerable.Range(0, 8).Select(i => BookAsync(node.Client, $"{i}")).ToArray()));
+
+        Assert.All(outcomes, outcome => Assert.Equal(OperationStatus.Applied, outcome.Status));
+
+        Task<OperationOutcome<Wallet>> BookAsync(DynamoClient client, string id) => client.Bucket(Bucket, DynamoCodec.Document<Wallet>())
+            .UpdateOnceAsync(_key, id, log, _ => LoseRace(), _ => new(null), settings: Patient);
+
+        bool LoseRace()
+        {
+            if (!isFirstTry) return true;
+            isFirstTry = false;
+            BlockingCalls.Run(() => BookAsync(rival, "rival"));
+            return true;
+        }
+    }
+
+    [Fact]
+    public async Task A_value_is_not_stored_if_its_caller_has_cancelled_during_its_function()
+    {
+        using var cancel = new CancellationTokenSource();
+        var updates = Together(() => new[] { Append("a"), Texts.UpdateAsync(_key, Cancel, Patient, cancellation: cancel.Token) });
+
+        await updates[0];
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => updates[1]);
+        Assert.Equal("a", (await Texts.GetAsync(_key)).Value);
+
+        string Cancel(string? text)
+        {
+            cancel.Cancel();
+            return "junk";
+        }
     }
 
     private Task<Versioned<string>> Append(string text, CancellationToken cancellation = default) =>

@@ -105,11 +105,27 @@ public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_failed_write_of_a_line_puts_no_refused_put_in_doubt()
+    {
+        await BookAsync("a", 1);
+        var tests = 0;
+        Faults.Puts.Enqueue(_ =>
+        {
+            Faults.FailedPlainPuts = 1;
+            throw new DynamoOverloadedException("busy");
+        });
+
+        var outcome = await Ledger.UpdateOnceAsync("b", _ => ++tests <= 2, wallet => (wallet!, 0), _ => true);
+
+        Assert.Equal((OperationStatus.Refused, 3), (outcome.Status, tests));
+    }
+
+    [Fact]
     public async Task A_read_merges_a_pending_line_in_and_the_next_call_must_write_it()
     {
         await BookAsync("a", 1);
         await BookAsync("c", 1);
-        await Ledger.UpdateOnceAsync("b", _ => Faults.FailsPlainPuts = true, w => (w!, 0), _ => true);
+        await Ledger.UpdateOnceAsync("b", _ => (Faults.FailedPlainPuts = 100) > 0, w => (w!, 0), _ => true);
 
         Assert.Equal(["a", "b", "c"], await IdsAsync());
         Assert.Equal(["c", "b"], await IdsAsync(all => all with { Descending = true, Limit = 2 }));
@@ -118,7 +134,7 @@ public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
         await Assert.ThrowsAsync<DynamoUnavailableException>(
             () => Ledger.UpdateOnceAsync("d", _ => true, w => (w!, 0), _ => true, TimeSpan.Zero));
 
-        Faults.FailsPlainPuts = false;
+        Faults.FailedPlainPuts = 0;
         Assert.Equal(OperationStatus.Refused, await BookAsync("d", -100));
         Assert.True((await Lines.GetAsync("b")).IsFound);
     }
@@ -126,8 +142,8 @@ public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
     [Fact]
     public async Task A_closed_document_has_its_lines_written_and_refuses_new_operations()
     {
-        await Ledger.UpdateOnceAsync("a", _ => Faults.FailsPlainPuts = true, _ => (new Wallet(5), 5), _ => true);
-        Faults.FailsPlainPuts = false;
+        await Ledger.UpdateOnceAsync("a", _ => (Faults.FailedPlainPuts = 100) > 0, _ => (new Wallet(5), 5), _ => true);
+        Faults.FailedPlainPuts = 0;
 
         Assert.False(await Ledger.CloseAsync(wallet => wallet!.Cents == 0, new Wallet(0)));
         Assert.True(await Ledger.CloseAsync(_ => true, new Wallet(0)));

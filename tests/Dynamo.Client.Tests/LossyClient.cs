@@ -10,8 +10,8 @@ public class LossyClient : DispatchProxy
     /// <summary>Each gets a function that sends the put.</summary>
     internal Queue<Func<Func<Task<PutResult>>, Task<PutResult>>> Puts { get; } = [];
 
-    /// <summary>Fails each put without a condition, such as that of a ledger's line.</summary>
-    internal bool FailsPlainPuts { get; set; }
+    /// <summary>So many further puts without a condition fail, such as those of a ledger's lines.</summary>
+    internal int FailedPlainPuts { get; set; }
 
     internal static DynamoException NoResponse() =>
         new DynamoUnavailableException("no answer") { IsTimeout = true, MayHaveTakenEffect = true };
@@ -27,7 +27,7 @@ public class LossyClient : DispatchProxy
     {
         nameof(IDynamoClient.PutIfUnchangedAsync) when Puts.TryDequeue(out var fate) =>
             fate(() => (Task<PutResult>)targetMethod.Invoke(Inner, args)!),
-        nameof(IDynamoClient.PutAsync) when FailsPlainPuts => Task.FromException<PutResult>(NoResponse()),
+        nameof(IDynamoClient.PutAsync) when FailedPlainPuts-- > 0 => Task.FromException<PutResult>(NoResponse()),
         _ => targetMethod.Invoke(Inner, args),
     };
 }

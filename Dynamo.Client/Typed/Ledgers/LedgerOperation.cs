@@ -24,7 +24,7 @@ internal sealed class LedgerOperation<T, TLine>(
     // The line of the latest attempt.
     private TLine? _line;
 
-    protected override object? Family => IsInDoubt ? null : _lines.Name;
+    protected override object? Family => IsInDoubt ? null : (_lines.Name, ledger.Member);
 
     public async Task<LedgerOutcome<T, TLine>> ApplyAsync(TimeSpan? retryFor)
     {

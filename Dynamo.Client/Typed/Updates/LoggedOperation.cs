@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Dynamo.Client.Typed.Updates;
 
 /// <summary>One call of <see cref="DynamoBucket{T}.UpdateOnceAsync"/>, which has only the log to recognise its id.</summary>
@@ -9,14 +11,11 @@ internal sealed class LoggedOperation<T>(
     private bool _hasRead;
     private OperationLog? _readLog;
 
-    // The changes that this log had from a put that may have failed.
-    private int _unstoredChanges;
-
     // Why the last get has led to no put.
     private bool _wasApplied;
     private string? _whyUnknown;
 
-    protected override object? Family => IsInDoubt ? null : typeof(LoggedOperation<T>);
+    protected override object? Family => IsInDoubt ? null : member.Access;
 
     public async Task<OperationOutcome<T>> ApplyAsync(
         TimeSpan? retryFor, RequestSettings? settings, bool keepsTtl, CancellationToken cancellation)
@@ -30,7 +29,9 @@ internal sealed class LoggedOperation<T>(
     protected override Change<T>? Decide(Versioned<T> current, UpdateRound<T> round)
     {
         var log = member.Access.Of(current);
-        _wasApplied = log is not null && log.Has(id);
+        // The round's earlier changes may never be stored, and may have pushed ids out of the log.
+        var read = ((StrongBox<OperationLog?>)(round.Shared ??= new StrongBox<OperationLog?>(log))).Value;
+        _wasApplied = read?.Has(id) == true || log?.Has(id) == true;
         if (_wasApplied) return null;
         if (log?.Ledger is { } ledger) throw ledger.Refusal(Bucket.Subject(Key));
         if (IsInDoubt)
@@ -42,11 +43,10 @@ internal sealed class LoggedOperation<T>(
             IsInDoubt = false;
         }
         // Another call with the same id may have applied the operation since the last get.
-        _whyUnknown = _hasRead ? log?.WhyForgotten(since: _readLog, _unstoredChanges) : null;
+        _whyUnknown = _hasRead ? read?.WhyForgotten(since: _readLog) : null;
         if (_whyUnknown is not null) return null;
         _hasRead = true;
-        _readLog = log;
-        _unstoredChanges = round.Changes;
+        _readLog = read;
         if (!condition(current.Value)) return null;
         log ??= new($"{DynamoClient.NewIdOf(Bucket.Client):x16}", count: 0, latest: []);
         return Prepare(round, change(current.Value), log.With(id, member.Remembers), member.Access);

@@ -17,6 +17,8 @@ internal abstract class Operation<T>(DynamoBucket<T> bucket, string key, string 
 
     protected string Unknown => $"the outcome of {name} on {Bucket.Subject(Key)} is unknown";
 
+    public override void OnUnknownOutcome() => IsInDoubt = true;
+
     /// <summary>Makes the next <see cref="Attempt"/>.</summary>
     /// <exception cref="NotSupportedException">The stored document would lack the log.</exception>
     protected Change<T> Prepare(UpdateRound<T> round, T value, OperationLog log, LogAccess<T> member)
@@ -48,24 +50,11 @@ internal abstract class Operation<T>(DynamoBucket<T> bucket, string key, string 
         };
         try
         {
-            return await retry.RunAsync(UpdateAsync).ConfigureAwait(false);
+            return await retry.RunAsync(() => RunAsync(settings, keepsTtl, conflicts, cancellation)).ConfigureAwait(false);
         }
         catch (DynamoException e) when (IsInDoubt && e is not DynamoReplicationException)
         {
             throw UnfinishedCall.Failure(Unknown, e);
-        }
-
-        async Task<UpdateOutcome<T>> UpdateAsync()
-        {
-            try
-            {
-                return await RunAsync(settings, keepsTtl, conflicts, cancellation).ConfigureAwait(false);
-            }
-            catch (DynamoException e) when (e.MayHaveTakenEffect && Attempt is not null)
-            {
-                IsInDoubt = true;
-                throw;
-            }
         }
     }
 }

@@ -4,7 +4,7 @@ namespace Dynamo.Client.Typed.Updates;
 /// <param name="Basis">The get from which the put was made.</param>
 /// <param name="Change">The value after the operation.</param>
 /// <param name="Log">The log in that value.</param>
-/// <param name="CountBefore">The count of the basis's log, or less. Earlier operations may share the put.</param>
+/// <param name="CountBefore">The count of the basis's log. Earlier operations may share the put.</param>
 /// <param name="MadeAt">By the client's monotonic clock, before the put was first sent.</param>
 internal sealed record OperationAttempt<T>(GetResult Basis, Change<T> Change, OperationLog Log, long CountBefore, TimeSpan MadeAt)
 {
@@ -29,6 +29,6 @@ internal sealed record OperationAttempt<T>(GetResult Basis, Change<T> Change, Op
         if (!isFound) return "the key has no value, and may have been deleted or have expired since";
         if (log is null) return "the value has no operation log";
         if (log.Id != Log.Id || log.Count < CountBefore) return "the value has another operation log";
-        return log.WhyForgotten(passed: log.Count - Math.Max(0, CountBefore));
+        return log.WhyForgotten(passed: log.Count - CountBefore);
     }
 }

@@ -23,6 +23,11 @@ internal abstract class Update<T>(DynamoBucket<T> bucket, string key)
     /// <summary>Makes the update's own requests, after the round's get and beside those of its other updates.</summary>
     public virtual Task PrepareAsync(UpdateRound<T> round) => Task.CompletedTask;
 
+    /// <summary>The put with the update's last change may have taken effect, or may still do so.</summary>
+    public virtual void OnUnknownOutcome()
+    {
+    }
+
     /// <param name="got">The round's get, with the changes of its earlier updates.</param>
     /// <param name="round">The round.</param>
     /// <returns>What the update has seen, and its change. Null: it declines.</returns>
@@ -47,7 +52,7 @@ internal abstract class Update<T>(DynamoBucket<T> bucket, string key)
 
         // Only one put of the key can succeed at a time, and each other one would cost a round.
         var waiting = WaitingUpdates<T>.Of(client);
-        var kind = Family is null || own.Settings.WaitFor != default
+        var kind = Family is null || own.Context is null || own.Settings.WaitFor != default
             ? (object)own
             : (bucket.Key(key), bucket.WithType(own.Settings), keepsTtl, Family);
         waiting.Add(own, kind);

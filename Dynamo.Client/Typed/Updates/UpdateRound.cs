@@ -5,6 +5,12 @@ namespace Dynamo.Client.Typed.Updates;
 /// <param name="turn">The settings of those requests.</param>
 internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
 {
+    // A larger value gets a put of its own, because it may be refused as too large.
+    private const int MaxSharedBytes = 256 << 10;
+
+    // The share of the timeout after which no further function runs.
+    private const double MaxTimeShare = 0.1;
+
     private readonly DynamoBucket<T> _bucket = leader.Update.Bucket;
     private readonly ClientClock _clock = leader.Update.Clock;
     private readonly List<Decision> _decisions = [];
@@ -34,7 +40,7 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         var fresh = RequestSettings.Fresh(_bucket.WithDemand(turn));
         Read = await _bucket.Client.GetAsync(_bucket.Key(leader.Update.Key), fresh, leader.Cancellation).ConfigureAwait(false);
         var ended = new TaskCompletionSource();
-        var others = waiting?.Take(leader, ended.Task) ?? [];
+        var others = IsLarge(Read) ? [] : waiting?.Take(leader, ended.Task) ?? [];
         DynamoException? failure;
         try
         {
@@ -46,20 +52,25 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
             ended.SetResult();
         }
         if (leader.Outcome is { } outcome) return new(await outcome.ConfigureAwait(false), null);
-        // Another caller's change may have made the value too large.
+        // Another caller's change may have passed a lower limit of the cluster.
         if (failure is DynamoBadRequestException && Changes > 1)
             return await new UpdateRound<T>(leader, turn).RunAsync(waiting: null).ConfigureAwait(false);
         return new(null, failure);
     }
+
+    private static bool IsLarge(GetResult got) => got.Values is [{ Length: > MaxSharedBytes }, ..];
 
     private async Task<DynamoException?> DecideAndPutAsync(UpdateCall<T>[] calls)
     {
         var prepared = Array.ConvertAll(calls, call => call.Update.PrepareAsync(this));
         await Task.WhenAll(prepared).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var got = Read;
+        var deadline = _clock.Now + ((turn.Timeout ?? DynamoClient.TimeoutOf(_bucket.Client)) * MaxTimeShare);
         foreach (var (call, preparation) in calls.Zip(prepared))
         {
+            if (call != leader && (IsLarge(got) || _clock.Now > deadline)) break;
             var decision = Decide(call, preparation, got);
+            if (call != leader && decision.Change?.Bytes.Length > MaxSharedBytes) break;
             _decisions.Add(decision);
             if (decision.Change is not { } change) continue;
             Changes++;
@@ -77,8 +88,8 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
     private Decision Decide(UpdateCall<T> call, Task preparation, GetResult got)
     {
         var decision = new Decision(call, Changes);
-        if (call == leader || call.Context is null) Run(null);
-        else ExecutionContext.Run(call.Context, Run, null);
+        if (call == leader) Run(null);
+        else ExecutionContext.Run(call.Context!, Run, null);
         return decision;
 
         void Run(object? unused)
@@ -87,7 +98,10 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
             {
                 call.Cancellation.ThrowIfCancellationRequested();
                 preparation.GetAwaiter().GetResult();
-                (decision.Current, decision.Change) = call.Update.DecideOn(got, this);
+                var decided = call.Update.DecideOn(got, this);
+                // A caller that has cancelled meanwhile may have reused the memory of its value.
+                call.Cancellation.ThrowIfCancellationRequested();
+                (decision.Current, decision.Change) = decided;
             }
             catch (Exception e)
             {
@@ -126,7 +140,9 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         {
             var written = new Versioned<T>(true, change.Value, context, 1) { Ttl = TtlAfter(settings) };
             if (isStored) call.End(new UpdateOutcome<T>(isWritten: true, written));
-            else if (put!.Error!.MayHaveTakenEffect) call.Fail(put.Error);
+            if (put!.Error is not { MayHaveTakenEffect: true } unknown) return;
+            call.Update.OnUnknownOutcome();
+            call.Fail(unknown);
             return;
         }
         var restsOnGet = decision.EarlierChanges == 0 && call.Number <= _lastCallBeforeGet;
