@@ -180,7 +180,7 @@ public sealed class AdminTests(AdminTests.ThreeNodes cluster) : IClassFixture<Ad
     }
 
     [Theory]
-    [InlineData(2, "expected one of ping, status, ring", "admin", "frob")]
+    [InlineData(2, "expected one of init, ping, status, ring", "admin", "frob")]
     [InlineData(2, "no node 'n9': members are n1, n2, n3", "admin", "status", "n9")]
     [InlineData(2, "no node 'n9': members are n1, n2, n3", "admin", "ring", "n9")]
     [InlineData(2, "no node 'n9': members are n1, n2, n3", "admin", "leave", "n9")]
