@@ -46,7 +46,7 @@ internal static class BucketMutations
             case (WireMutation.ProtectionIgnored, AuditNote note): return note with { Buckets = [] };
             case (WireMutation.OperationIdsUnseen, ClientReplies replies):
                 return replies with { Replies = [.. replies.Replies.Select(WithOtherOperationIds)] };
-            case (>= WireMutation.LinesNotStored and <= WireMutation.CursorsSavedEarly, ClientBatch batch):
+            case ( >= WireMutation.LinesNotStored and <= WireMutation.CursorsSavedEarly, ClientBatch batch):
                 return new ClientBatch(
                     [.. batch.Requests.Select(request => request is PutRequest put ? Broken(put, process.World.Mutation) : request)]);
             default: return message;
