@@ -31,7 +31,7 @@ public sealed class Ipv6Tests
     public void The_contact_has_one_pair_of_brackets(string host) =>
         Assert.Equal("[::1]:7100", Node("n1", host, 7100).Contact);
 
-    private static NodeAddress AddressOf(IHost host) => host.Services.GetRequiredService<RunningNode>().Address!.Value;
+    internal static NodeAddress AddressOf(IHost host) => host.Services.GetRequiredService<RunningNode>().Address!.Value;
 
     private static NodeConfig Node(string name, string host, int port, string seeds = "") => NodeConfig.Parse($$"""
         dynamo { node.name = {{name}}, storage.engine = memory, bucket.n = 2, gossip.interval = 200ms }
@@ -39,7 +39,7 @@ public sealed class Ipv6Tests
         akka.remote.dot-netty.tcp { hostname = "{{host}}", port = {{port}} }
         """);
 
-    private static async Task<IHost> StartAsync(NodeConfig node)
+    internal static async Task<IHost> StartAsync(NodeConfig node)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddDynamoNode(node);

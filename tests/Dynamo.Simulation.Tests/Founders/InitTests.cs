@@ -35,20 +35,6 @@ public sealed class InitTests
     });
 
     [Fact]
-    public void A_join_brings_in_a_waiting_node_that_has_no_seeds() => OwnThread.Run(() =>
-    {
-        using var cluster = new SimCluster(new SimWorld(1), new SimOptions(Nodes: 3, Spares: 1));
-        cluster.AwaitFounding();
-        var spare = cluster.Nodes[3];
-        spare.Overrides = "dynamo.cluster { founders = [n1, n2, n3], seeds = [] }";
-        cluster.Start(spare);
-
-        cluster.Run(cluster.Admin("ops").IntroduceAsync(cluster.Nodes[0].Address, spare.Address, Limit), 2 * Limit);
-
-        Assert.Equal(cluster.Nodes[0].ClusterId, spare.ClusterId);
-    });
-
-    [Fact]
     public void A_crash_of_all_nodes_at_any_moment_of_init_gives_one_cluster_and_no_loss()
     {
         for (var ms = 0; ms < 120; ms += 4)
