@@ -1,5 +1,3 @@
-using Dynamo.Client.Typed.Updates;
-
 namespace Dynamo.Client.Typed;
 
 public sealed partial class DynamoBucket<T>

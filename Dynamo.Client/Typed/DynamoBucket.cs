@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
-using Dynamo.Client.Typed.Updates;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
 

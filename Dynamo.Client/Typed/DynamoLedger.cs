@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Dynamo.Client.Typed.Ledgers;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Ring;
 

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Dynamo.Client.Typed.Ledgers;
 
 namespace Dynamo.Client.Typed;
 

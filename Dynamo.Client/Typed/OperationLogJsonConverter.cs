@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Dynamo.Client.Typed.Ledgers;
 
 namespace Dynamo.Client.Typed;
 

@@ -1,7 +1,6 @@
-using Dynamo.Client.Typed.Updates;
 using Dynamo.Core.Errors;
 
-namespace Dynamo.Client.Typed.Ledgers;
+namespace Dynamo.Client.Typed;
 
 /// <summary>One call of <see cref="DynamoLedger{T, TLine}.UpdateOnceAsync"/> (docs/decisions/linearizable.md#ledgers).</summary>
 internal sealed class LedgerOperation<T, TLine>(

@@ -1,4 +1,4 @@
-namespace Dynamo.Client.Typed.Updates;
+namespace Dynamo.Client.Typed;
 
 /// <summary>One get of a key, the changes of one or more updates in order, and one conditional put.</summary>
 /// <param name="leader">The call that makes the requests.</param>

@@ -1,4 +1,4 @@
-namespace Dynamo.Client.Typed.Ledgers;
+namespace Dynamo.Client.Typed;
 
 /// <summary>The items of a ledger. Every request goes to a majority of primaries, and no line expires.</summary>
 internal sealed class LedgerLines<TLine>(DynamoCollection<TLine> items)

@@ -1,4 +1,4 @@
-namespace Dynamo.Client.Typed.Updates;
+namespace Dynamo.Client.Typed;
 
 /// <summary>A conditional put of an operation, and what a later get proves about that put if it got no response.</summary>
 /// <param name="Basis">The get from which the put was made.</param>

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
-namespace Dynamo.Client.Typed.Updates;
+namespace Dynamo.Client.Typed;
 
 /// <summary>One run of an update, from its call to its outcome.</summary>
 internal sealed class UpdateCall<T>(Update<T> update, RequestSettings settings, bool keepsTtl, CancellationToken cancellation)

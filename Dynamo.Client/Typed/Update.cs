@@ -1,6 +1,6 @@
 using Dynamo.Core.Indexes;
 
-namespace Dynamo.Client.Typed.Updates;
+namespace Dynamo.Client.Typed;
 
 /// <summary>A value that an update wants to write, and its bytes.</summary>
 internal sealed record Change<T>(T Value, ReadOnlyMemory<byte> Bytes);

@@ -1,4 +1,4 @@
-namespace Dynamo.Client.Typed.Updates;
+namespace Dynamo.Client.Typed;
 
 /// <summary>An update with an operation log, which goes on through outages and unknown outcomes.</summary>
 /// <param name="bucket">Requires the option linearizable.</param>

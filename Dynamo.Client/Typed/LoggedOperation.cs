@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Dynamo.Client.Typed.Updates;
+namespace Dynamo.Client.Typed;
 
 /// <summary>One call of <see cref="DynamoBucket{T}.UpdateOnceAsync"/>, which has only the log to recognise its id.</summary>
 internal sealed class LoggedOperation<T>(

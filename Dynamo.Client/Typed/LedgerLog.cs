@@ -1,6 +1,6 @@
 using Dynamo.Core.Errors;
 
-namespace Dynamo.Client.Typed.Ledgers;
+namespace Dynamo.Client.Typed;
 
 /// <summary>A line that a majority of its primaries may not hold yet.</summary>
 /// <param name="Id">The id of its operation.</param>

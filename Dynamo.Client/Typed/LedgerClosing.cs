@@ -1,6 +1,4 @@
-using Dynamo.Client.Typed.Updates;
-
-namespace Dynamo.Client.Typed.Ledgers;
+namespace Dynamo.Client.Typed;
 
 /// <summary>One call of <see cref="DynamoLedger{T, TLine}.CloseAsync"/>.</summary>
 internal sealed class LedgerClosing<T, TLine>(
