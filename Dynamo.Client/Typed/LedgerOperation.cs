@@ -16,10 +16,6 @@ internal sealed class LedgerOperation<T, TLine>(
     private GetResult? _stored;
     private Versioned<T>? _later;
 
-    // The log that the last round has read, and the ids whose lines it has written.
-    private LedgerLog? _read;
-    private DynamoResult<HashSet<string>>? _written;
-
     // The line of the latest attempt.
     private TLine? _line;
 
@@ -43,22 +39,17 @@ internal sealed class LedgerOperation<T, TLine>(
 
     public override async Task PrepareAsync(UpdateRound<T> round)
     {
-        var completion = (Completion)(round.Shared ??= StartCompletion(round));
-        _read = completion.Log;
-        if (!round.Read.IsFound) await RefuseForeignLinesAsync(round.Turn).ConfigureAwait(false);
-        // Only now: an id that had left the log before the document's get has its line on a majority.
-        _stored = await _lines.GetAsync(id, round.Turn, cancellation).ConfigureAwait(false);
-        // The line may be younger than the first get, and the caller must see a document that has the operation.
-        if (_stored.IsFound) _later = await Bucket.GetAsync(Key, round.Turn, cancellation).ConfigureAwait(false);
-        _written = await completion.Written.ConfigureAwait(false);
+        var completing = round.Shared is null ? CompleteAsync(round) : Task.CompletedTask;
+        await Task.WhenAll(completing, AskForLineAsync(round)).ConfigureAwait(false);
     }
 
     protected override Change<T>? Decide(Versioned<T> current, UpdateRound<T> round)
     {
         var log = ledger.LogOf(current);
+        var completion = (Completion)round.Shared!;
         // An earlier operation of the round may have dropped the id, whose line was then written after this call's get.
-        _pending = _read!.Pending.Concat(log.Pending).FirstOrDefault(line => line.Id == id);
-        _isInLog = _pending is not null || _read.Former.Contains(id, StringComparer.Ordinal);
+        _pending = completion.Log.Pending.Concat(log.Pending).FirstOrDefault(line => line.Id == id);
+        _isInLog = _pending is not null || completion.Log.Former.Contains(id, StringComparer.Ordinal);
         if (_isInLog || _stored!.IsFound) return null;
         // The earlier put may take effect after this get, so the condition must not refuse the operation now.
         if (IsInDoubt && Attempt!.IsUnchanged(current)) return Attempt.Change;
@@ -67,15 +58,26 @@ internal sealed class LedgerOperation<T, TLine>(
         var (document, line) = change(current.Value);
         if (!isSameRequest(line))
             throw new InvalidOperationException($"isSameRequest rejects the line that the change of the operation {id} has made");
-        if (round.Changes == 0) log = log.Without(_written!.OrThrow());
+        if (round.Changes == 0) log = log.Without(completion.Written!.OrThrow());
         _line = line;
         return Prepare(round, document, new(log.With(_lines.Encoded(id, line))), ledger.Member);
     }
 
-    private Completion StartCompletion(UpdateRound<T> round)
+    // The round's first operation does this for all.
+    private async Task CompleteAsync(UpdateRound<T> round)
     {
-        var log = ledger.LogToChange(Bucket.Resolved(Key, round.Read));
-        return new(log, DynamoResult.OfAsync(_lines.CompleteAsync(log, round.Turn)));
+        var completion = new Completion(ledger.LogToChange(Bucket.Resolved(Key, round.Read)));
+        round.Shared = completion;
+        completion.Written = await DynamoResult.OfAsync(_lines.CompleteAsync(completion.Log, round.Turn)).ConfigureAwait(false);
+    }
+
+    private async Task AskForLineAsync(UpdateRound<T> round)
+    {
+        if (!round.Read.IsFound) await RefuseForeignLinesAsync(round.Turn).ConfigureAwait(false);
+        // Only now: an id that had left the log before the document's get has its line on a majority.
+        _stored = await _lines.GetAsync(id, round.Turn, cancellation).ConfigureAwait(false);
+        // The line may be younger than the first get, and the caller must see a document that has the operation.
+        if (_stored.IsFound) _later = await Bucket.GetAsync(Key, round.Turn, cancellation).ConfigureAwait(false);
     }
 
     // Their ids would pass for operations of this document.
@@ -95,5 +97,9 @@ internal sealed class LedgerOperation<T, TLine>(
             $"another request has used the id {id} on {Bucket.Subject(Key)}: this one was not applied", "operationId",
             Code: FailureCodes.OperationMismatch));
 
-    private sealed record Completion(LedgerLog Log, Task<DynamoResult<HashSet<string>>> Written);
+    /// <summary>The log that a round has read, and the ids whose lines it has written.</summary>
+    private sealed record Completion(LedgerLog Log)
+    {
+        public DynamoResult<HashSet<string>>? Written { get; set; }
+    }
 }

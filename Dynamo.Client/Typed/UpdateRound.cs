@@ -39,8 +39,7 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         _lastCallBeforeGet = waiting?.LastNumber ?? long.MaxValue;
         var fresh = RequestSettings.Fresh(_bucket.WithDemand(turn));
         Read = await _bucket.Client.GetAsync(_bucket.Key(leader.Update.Key), fresh, leader.Cancellation).ConfigureAwait(false);
-        var ended = new TaskCompletionSource();
-        var others = IsLarge(Read) ? [] : waiting?.Take(leader, ended.Task) ?? [];
+        var others = IsLarge(Read) ? [] : waiting?.Take(leader) ?? [];
         DynamoException? failure;
         try
         {
@@ -49,7 +48,6 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         finally
         {
             waiting?.GiveBack(others);
-            ended.SetResult();
         }
         if (leader.Outcome is { } outcome) return new(await outcome.ConfigureAwait(false), null);
         // Another caller's change may have passed a lower limit of the cluster.

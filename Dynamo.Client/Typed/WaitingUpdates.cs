@@ -26,8 +26,8 @@ internal sealed class UpdateCall<T>(Update<T> update, RequestSettings settings, 
     /// <summary>In the order of the calls.</summary>
     public long Number { get; set; }
 
-    /// <summary>Ends with the last round that has taken the call.</summary>
-    public Task Round { get; set; } = Task.CompletedTask;
+    /// <summary>Ends with the last round that has taken the call. With one for all calls, most would go on in the pool.</summary>
+    public TaskCompletionSource? Round { get; set; }
 
     public bool IsWithdrawn { get; set; }
 
@@ -72,13 +72,12 @@ internal sealed class WaitingUpdates<T>
             if (!call.IsWithdrawn && _byKind.TryGetValue(call.Kind!, out var calls) && calls.Remove(call) && calls.Count == 0)
                 _byKind.Remove(call.Kind!);
             call.IsWithdrawn = true;
-            return call.Round;
+            return call.Round?.Task ?? Task.CompletedTask;
         }
     }
 
     /// <param name="leader">The call that has the turn.</param>
-    /// <param name="round">Ends after <see cref="GiveBack"/>.</param>
-    public List<UpdateCall<T>> Take(UpdateCall<T> leader, Task round)
+    public List<UpdateCall<T>> Take(UpdateCall<T> leader)
     {
         lock (_gate)
         {
@@ -86,7 +85,7 @@ internal sealed class WaitingUpdates<T>
             var taken = calls[..Math.Min(calls.Count, MaxTaken)];
             calls.RemoveRange(0, taken.Count);
             if (calls.Count == 0) _byKind.Remove(leader.Kind!);
-            foreach (var call in taken) call.Round = round;
+            foreach (var call in taken) call.Round = new();
             return taken;
         }
     }
@@ -99,6 +98,7 @@ internal sealed class WaitingUpdates<T>
             var open = taken.FindAll(call => call is { Outcome: null, IsWithdrawn: false });
             if (open.Count > 0) ListOf(open[0].Kind!).InsertRange(0, open);
         }
+        foreach (var call in taken) call.Round!.SetResult();
     }
 
     private List<UpdateCall<T>> ListOf(object kind) => CollectionsMarshal.GetValueRefOrAddDefault(_byKind, kind, out _) ??= [];
