@@ -51,7 +51,8 @@ internal sealed class AdminCall(
     public long? Get(BucketFlag flag) => flag.ValueIn(parsed);
 
     /// <inheritdoc cref="ClusterOptions.FindAsync"/>
-    public Task<(NodeAddress Contact, ClusterInfo Cluster)> FindAsync() => cluster.FindAsync(parsed, Admin, Cancellation);
+    public Task<(NodeAddress Contact, ClusterInfo Cluster)> FindAsync(TimeSpan? attempt = null) =>
+        cluster.FindAsync(parsed, Admin, Cancellation, attempt);
 
     /// <summary>Finds a contact that has a cluster, and waits for one while the nodes start.</summary>
     /// <exception cref="DynamoUnavailableException">No such contact answered.</exception>

@@ -13,6 +13,10 @@ namespace Dynamo.Cli.Commands.Admin;
 internal sealed class ClusterPoll(AdminCall call, ClusterInfo? known = null)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    // A request to a node that does not listen yet is lost, and must not use up a long --timeout.
+    private static readonly TimeSpan Attempt = TimeSpan.FromSeconds(5);
+
     private ClusterInfo? _known = known;
 
     /// <param name="needsFirstResponse">Fails at once if no contact responds to the first attempt.</param>
@@ -25,7 +29,7 @@ internal sealed class ClusterPoll(AdminCall call, ClusterInfo? known = null)
         {
             try
             {
-                (var contact, _known) = await FindAsync();
+                (var contact, _known) = await FindAsync(_known is null && !needsFirstResponse ? Attempt : null);
                 var result = await ask(contact, _known);
                 if (isFinal(result) || clock.Elapsed >= limit) return result;
                 hasWarned = false;
@@ -41,11 +45,11 @@ internal sealed class ClusterPoll(AdminCall call, ClusterInfo? known = null)
     // A contact's name may not resolve while its pod restarts.
     private static bool IsTransient(Exception e) => e is DynamoUnavailableException or FailedException;
 
-    private async Task<(NodeAddress Contact, ClusterInfo Cluster)> FindAsync()
+    private async Task<(NodeAddress Contact, ClusterInfo Cluster)> FindAsync(TimeSpan? attempt)
     {
         try
         {
-            return await call.FindAsync();
+            return await call.FindAsync(attempt);
         }
         catch (Exception e) when (IsTransient(e) && _known?.Present.Select(m => m.Address).ToArray() is [_, ..] members)
         {
