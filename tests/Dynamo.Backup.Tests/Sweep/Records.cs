@@ -25,7 +25,8 @@ internal static class Records
         var (store, parts) = (await PartStore.OfAsync(target, trustsParts, default, Cluster), new List<PartChain>());
         foreach (var (partition, records) in partitions.Index())
         {
-            parts.Add(await store.SaveAsync(partition, ["a replica"], part =>
+            // A part without a known source is written whole.
+            parts.Add(await store.SaveAsync(partition, writesDeltas ? ["a replica"] : [], part =>
             {
                 foreach (var (key, set) in SetsOf(records)) part.Add(key, set);
                 return Task.CompletedTask;
