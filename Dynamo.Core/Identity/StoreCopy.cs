@@ -30,9 +30,11 @@ internal static class StoreCopy
     };
 
     /// <summary>The merge of two conflict modes keeps one, and last-write-wins would drop the other side's siblings.</summary>
-    /// <returns>Null: each bucket has the same mode in both.</returns>
+    /// <returns>Null: the copy may join.</returns>
     public static string? WhyLosesSiblings(ClusterState copy, ClusterState cluster, BucketOptions defaults)
     {
+        // The options of this cluster's own copy are only older, like those of a node that was down.
+        if (copy.Header.FoundingId == cluster.Header.FoundingId) return null;
         foreach (var bucket in copy.BucketTable.Entries.Keys.Union(cluster.BucketTable.Entries.Keys))
         {
             var own = ConflictWords.Of(copy.OptionsOf(bucket, defaults).Conflicts);
