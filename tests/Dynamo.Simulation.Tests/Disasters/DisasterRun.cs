@@ -69,7 +69,7 @@ internal sealed partial class DisasterRun(DisasterSite site)
     public IReadOnlyList<Violation> LoseAllButOneDisk()
     {
         site.Work(12);
-        Strike([.. _cluster.Members.Skip(1)], _ => Swap.Empty);
+        Strike([.. _cluster.Members.Skip(1)], _ => Swap.Empty, node => DiskOf(node, isVolume: false));
         Judge(retires: false);
         return site.Ledger.Violations;
     }

@@ -92,7 +92,7 @@ internal static class Courses
         ["LateFoundersCountAsLost"] = new(Rule.TrueLosses, new(Nodes: 3) { HasLateFounder = true }, StartLateFounder),
         ["OldStoresTrustedInOutages"] = new(Rule.DeletedStaysDeleted, DisasterSite.OptionsOf(nodes: 5, hasSingle: false), run =>
             new DisasterRun(new DisasterSite(run.Cluster)).RollBackBesideLostDisk()),
-        ["StoresSeemVolatile"] = new(Rule.NothingHidden, DisasterSite.OptionsOf(nodes: 4, hasSingle: false), run =>
+        ["LostStoresSeemWhole"] = new(Rule.NothingHidden, DisasterSite.OptionsOf(nodes: 4, hasSingle: false), run =>
             new DisasterRun(new DisasterSite(run.Cluster)).LoseAllButOneDisk()),
     };
 

@@ -40,10 +40,8 @@ public enum StorageMutation
     /// <summary>Every old store is treated as if the operator had marked it as a copy.</summary>
     OldStoresTrusted = 256,
 
-    /// <summary>
-    /// Stores pass for the memory engine, whose replacement is no loss and whose copies begin no recovery.
-    /// </summary>
-    StoresSeemVolatile = 512,
+    /// <summary>The same fault, in a course that loses every replica of some keys.</summary>
+    LostStoresSeemWhole = IgnoresGaps,
 
     /// <summary>A store keeps its id after a failed commit, and mints that commit's dots again.</summary>
     KeepsIdAfterFailedCommit = 1 << 10,

@@ -25,7 +25,7 @@ internal sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsComm
 
     public new byte[]? GetMeta(string name) => base.GetMeta(name) ?? (name == "cluster" ? LeftState : null);
 
-    public bool IsVolatile => _disk.IsVolatile || _disk.Mutation.HasFlag(StorageMutation.StoresSeemVolatile);
+    public bool IsVolatile => _disk.IsVolatile;
 
     public new StoreGaps Gaps => _disk.Mutation.HasFlag(StorageMutation.IgnoresGaps) ? StoreGaps.None : base.Gaps;
 
