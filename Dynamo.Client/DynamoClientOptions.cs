@@ -226,6 +226,9 @@ public sealed record RequestSettings(
     internal static RequestSettings Majority { get; } =
         new(Ttl: TimeSpan.Zero) { IsMajority = true, AllowStale = false, StaysInFirstSite = true };
 
+    /// <summary>For a value that never expires, in a bucket whose name may mean another one in a failover site.</summary>
+    internal static RequestSettings Permanent { get; } = new(Ttl: TimeSpan.Zero) { StaysInFirstSite = true };
+
     internal StaleReads Stale => AllowStale switch
     {
         true => StaleReads.Allowed,

@@ -8,15 +8,12 @@ namespace Dynamo.Client.Leases;
 /// </summary>
 internal sealed class LeaseKey(IDynamoClient client, string bucket, string name, TimeSpan ttl)
 {
-    /// <summary>For the lease's items. A bucket of this name in a failover site would have holders of its own.</summary>
-    public static readonly RequestSettings Permanent = new(Ttl: TimeSpan.Zero) { StaysInFirstSite = true };
-
     // The rest of the TTL allows for the nodes' clocks, by which the key expires.
     private const double TrustedShare = 0.9;
 
     private readonly DynamoBucket<string> _leases = client.Bucket(bucket, DynamoCodec.Text).RequireLinearizable();
     private readonly ClientClock _clock = ClientClock.Of(client);
-    private readonly RequestSettings _expiring = Permanent with { Ttl = ttl };
+    private readonly RequestSettings _expiring = RequestSettings.Permanent with { Ttl = ttl };
     private readonly string _holder = $"{Environment.MachineName}/{DynamoClient.NewIdOf(client):x16}";
     private bool _mayHold;
 
@@ -29,7 +26,7 @@ internal sealed class LeaseKey(IDynamoClient client, string bucket, string name,
         var taken = await TryPutAsync(holder => holder is null || holder == _holder, CancellationToken.None).ConfigureAwait(false);
         if (taken is null) return null;
         var fences = client.Bucket(bucket, DynamoCodec.Document<long>()).RequireLinearizable().Collection(name);
-        var drawn = await fences.UpdateAsync("fence", last => last + 1, Permanent).ConfigureAwait(false);
+        var drawn = await fences.UpdateAsync("fence", last => last + 1, RequestSettings.Permanent).ConfigureAwait(false);
         // Without this, a contender that has paused before its draw could get a higher number than its successor.
         var confirmed = await TryRenewAsync(CancellationToken.None).ConfigureAwait(false);
         if (confirmed is { } until && _clock.Now < taken) return (drawn.Value, until);
@@ -56,8 +53,8 @@ internal sealed class LeaseKey(IDynamoClient client, string bucket, string name,
 
     private async Task ReleaseAsync()
     {
-        var got = await _leases.GetAsync(name, Permanent).ConfigureAwait(false);
-        if (got.Value == _holder) await _leases.DeleteIfUnchangedAsync(name, got.Context, Permanent).ConfigureAwait(false);
+        var got = await _leases.GetAsync(name, RequestSettings.Permanent).ConfigureAwait(false);
+        if (got.Value == _holder) await _leases.DeleteIfUnchangedAsync(name, got.Context, RequestSettings.Permanent).ConfigureAwait(false);
     }
 
     private async Task<TimeSpan?> TryPutAsync(Func<string?, bool> condition, CancellationToken cancellation)

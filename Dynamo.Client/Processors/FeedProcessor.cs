@@ -57,7 +57,7 @@ internal sealed class FeedProcessor<T>(
             .ConfigureAwait(false);
         if (lease is null)
         {
-            var saved = await _items.GetAsync(CursorItem, LeaseKey.Permanent, stop).ConfigureAwait(false);
+            var saved = await _items.GetAsync(CursorItem, RequestSettings.Permanent, stop).ConfigureAwait(false);
             health.Waits(saved.Value?.CaughtUp);
             return;
         }
@@ -109,7 +109,8 @@ internal sealed class FeedProcessor<T>(
     private async Task<Checkpoint> SaveAsync(Func<Checkpoint?, bool> condition, Func<Checkpoint?, Checkpoint> next, CancellationToken stop)
     {
         var retry = new Retry(_clock, stop) { Limit = options.LeaseTtl };
-        var update = await retry.RunAsync(() => _items.UpdateIfAsync(CursorItem, condition, next, LeaseKey.Permanent, cancellation: stop))
+        var update = await retry
+            .RunAsync(() => _items.UpdateIfAsync(CursorItem, condition, next, RequestSettings.Permanent, cancellation: stop))
             .ConfigureAwait(false);
         if (update.IsWritten) return update.Current.Value!;
         throw update.Current.IsFound ? Lost() : new("its cursor was deleted");

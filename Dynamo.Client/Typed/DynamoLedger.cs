@@ -12,9 +12,6 @@ namespace Dynamo.Client.Typed;
 /// <typeparam name="TLine">The type of the lines.</typeparam>
 public sealed class DynamoLedger<T, TLine>
 {
-    /// <summary>For the document, which never expires, and must be in the site of its lines.</summary>
-    internal static readonly RequestSettings Settings = new(Ttl: TimeSpan.Zero) { StaysInFirstSite = true };
-
     internal DynamoLedger(DynamoBucket<T> documents, string key, DynamoCollection<TLine> lines, LogAccess<T> member)
     {
         Documents = documents;
@@ -108,7 +105,7 @@ public sealed class DynamoLedger<T, TLine>
     private async IAsyncEnumerable<LedgerLine<TLine>> MergeAsync(
         DynamoQuery query, SortRange range, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var document = await Documents.GetAsync(Key, Settings, cancellation).ConfigureAwait(false);
+        var document = await Documents.GetAsync(Key, RequestSettings.Permanent, cancellation).ConfigureAwait(false);
         var sign = query.Descending ? -1 : 1;
         var order = Comparer<DynamoSortKey>.Create((a, b) => sign * a.Bytes.Span.SequenceCompareTo(b.Bytes.Span));
         var pending = new Queue<PendingLine>(LogOf(document).Pending

@@ -11,7 +11,7 @@ internal sealed class LedgerClosing<T, TLine>(
 
     public async Task<bool> CloseAsync(TimeSpan? retryFor)
     {
-        var update = await RetryAsync(retryFor, DynamoLedger<T, TLine>.Settings, keepsTtl: false, cancellation).ConfigureAwait(false);
+        var update = await RetryAsync(retryFor, RequestSettings.Permanent, keepsTtl: false, cancellation).ConfigureAwait(false);
         return ledger.LogOf(update.Current).IsClosed;
     }
 

@@ -61,5 +61,5 @@ internal sealed class LedgerLines<TLine>(DynamoCollection<TLine> items)
 
     private static RequestSettings MajorityIn(RequestSettings? turn) => RequestSettings.Majority with { Completer = turn?.Completer };
 
-    private DynamoKey KeyOf(string id) => new(items.Key, _bucket.Name) { Sort = id };
+    private DynamoKey KeyOf(string id) => _bucket.At(id).Key(items.Key);
 }

@@ -23,7 +23,7 @@ internal sealed class LedgerOperation<T, TLine>(
 
     public async Task<LedgerOutcome<T, TLine>> ApplyAsync(TimeSpan? retryFor)
     {
-        var update = await RetryAsync(retryFor, DynamoLedger<T, TLine>.Settings, keepsTtl: false, cancellation).ConfigureAwait(false);
+        var update = await RetryAsync(retryFor, RequestSettings.Permanent, keepsTtl: false, cancellation).ConfigureAwait(false);
         if (update.IsWritten)
         {
             // If this put fails, the line stays pending. Reads show it, and the next call writes it.
