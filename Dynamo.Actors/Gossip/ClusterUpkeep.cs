@@ -16,13 +16,16 @@ internal sealed class ClusterUpkeep(
     OwnState own, OwnLifecycle life, LevelVotes levels, RollCaller rollCalls, DynamoSettings settings, IStorageEngine engine,
     WarningBoard warnings, ILoggingAdapter log)
 {
+    private Task? _savingDefaults;
+
     public void RoundBegan()
     {
         WarnOfStalledReaping();
         if (settings.Cluster.IsLone) warnings.Report("founder", SoleFounder.Warning(own.Self.Id, own.State), log);
         if (!life.IsServing || own.Id is null) return;
-        if (life.State.Claim == NameClaim.Member || own.State.RingMembers.SequenceEqual([own.Self.Id]))
-            SavedDefaults.Save(engine, settings.Bucket);
+        var isAdmitted = life.State.Claim == NameClaim.Member || own.State.RingMembers.SequenceEqual([own.Self.Id]);
+        if (isAdmitted && _savingDefaults is null or { IsFaulted: true })
+            _savingDefaults = SavedDefaults.SaveAsync(engine, settings.Bucket);
         own.Change(levels.Count(own.View));
         rollCalls.Step();
         own.Change(Rebalancing.Apply(own.View, settings.Bucket));

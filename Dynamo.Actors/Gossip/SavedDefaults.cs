@@ -23,10 +23,8 @@ internal static class SavedDefaults
     }
 
     /// <summary>Call once the settings are known to be the cluster's.</summary>
-    public static void Save(IStorageEngine engine, BucketOptions defaults)
-    {
-        if (engine.GetMeta(Name) is null) _ = engine.SetMetaAsync(Name, BytesOf(defaults));
-    }
+    public static Task SaveAsync(IStorageEngine engine, BucketOptions defaults) =>
+        engine.SetMetaAsync(Name, BytesOf(defaults));
 
     private static byte[] BytesOf(BucketOptions defaults) => [(byte)defaults.Quorum.N, (byte)defaults.Conflicts];
 }

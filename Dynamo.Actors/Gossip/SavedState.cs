@@ -71,11 +71,9 @@ internal static class SavedState
         // without its roll call looks like a missed call, and a wider scope without its site marks looks complete.
         var sections = Enumerable.Reverse(SectionCodec.All).Where(section => !section.IsEmpty(state));
         List<Task> writes = [.. sections.Select(section => Save(section.Name, section.Write)), Save(Name, StateCodec.Write)];
-        // The state replaces these rows, so they go last.
-        if (engine.GetMeta(StateMigration.ResizesName) is { Length: > 1 })
-            writes.Add(engine.SetMetaAsync(StateMigration.ResizesName, StateMigration.NoResizes));
-        if (!engine.GetMeta(WaitingName).AsSpan().SequenceEqual(JoinedBy(engine)))
-            writes.Add(engine.SetMetaAsync(WaitingName, JoinedBy(engine)));
+        // The state replaces these rows, so they go last. They are not read first, since a slow disk must not stall gossip.
+        writes.Add(engine.SetMetaAsync(StateMigration.ResizesName, StateMigration.NoResizes));
+        writes.Add(engine.SetMetaAsync(WaitingName, JoinedBy(engine)));
         return Task.WhenAll(writes);
 
         Task Save(string name, Action<ByteWriter, ClusterState> write)
