@@ -15,13 +15,14 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
     private readonly JsonTypeInfo<T> _contract;
     private readonly JsonTypeInfo<T> _readingContract;
     private readonly StateLayouts _layouts;
+    private readonly bool _checksReads;
     private readonly ConcurrentDictionary<HashSet<Type>, DocumentCodec<T>> _variants =
         new(HashSet<Type>.CreateSetComparer());
 
     private DocumentCodec(JsonSerializerOptions given)
     {
         var contracts = new DocumentContracts(JsonValues.WebOptions(given), typeof(DerivedAttribute));
-        ModelCheck.Run(typeof(T), contracts);
+        _checksReads = ModelCheck.Run(typeof(T), contracts).HasPopulatedMembers;
         _contract = (JsonTypeInfo<T>)contracts.Options.GetTypeInfo(typeof(T));
         _readingContract = (JsonTypeInfo<T>)CaseSensitiveNodes.ReadingOptions(contracts.Options).GetTypeInfo(typeof(T));
         _layouts = new StateLayouts(contracts.Options, comparedByJson: []);
@@ -31,6 +32,7 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
     {
         _contract = original._contract;
         _readingContract = original._readingContract;
+        _checksReads = original._checksReads;
         _layouts = new StateLayouts(_contract.Options, comparedByJson);
     }
 
@@ -67,16 +69,31 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
     public T Decode(ReadOnlyMemory<byte> bytes)
     {
         T? value;
+        StateDifference? change;
         try
         {
             value = JsonValues.Read(bytes.Span, _readingContract);
+            change = _checksReads && value is not null ? ChangeByRead(value) : null;
         }
         // A model's constructor or setter may reject a stored value with any exception.
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             throw JsonValues.Unreadable(typeof(T), e, bytes.Span);
         }
-        return value ?? throw JsonValues.NullValue(typeof(T));
+        if (change is null) return value ?? throw JsonValues.NullValue(typeof(T));
+        throw new FormatException(
+            $"each read changes {TypeNames.Of(typeof(T))}{change.Path}. If a handler of a populated collection does " +
+            "that, receive the collection in the constructor, and subscribe there.");
+    }
+
+    // Populating a collection runs its handlers, which may change another member. Writes refuse such a value, but
+    // another codec may have stored it.
+    private StateDifference? ChangeByRead(T value)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(value, _contract);
+        var copy = Read(json);
+        var isStable = JsonSerializer.SerializeToUtf8Bytes(copy, _contract).AsSpan().SequenceEqual(json);
+        return isStable ? null : StateComparer.Compare(value, copy, _layouts);
     }
 
     private T Read(byte[] json) =>

@@ -48,6 +48,10 @@ internal sealed class DocumentContracts
         return !isCopied && !isShared && !isFilled;
     }
 
+    /// <summary>Whether a read fills the member's initial object, and does not replace it.</summary>
+    public static bool IsPopulated(JsonPropertyInfo property, JsonTypeInfo owner) =>
+        (property.ObjectCreationHandling ?? PreferenceOf(owner)) == JsonObjectCreationHandling.Populate;
+
     /// <summary>Whether the application has declared that the member follows from the others.</summary>
     public bool IsDerived(JsonPropertyInfo property)
     {
@@ -75,10 +79,12 @@ internal sealed class DocumentContracts
         property.Set = (owner, value) => setter.Invoke(owner, value);
     }
 
+    private static JsonObjectCreationHandling PreferenceOf(JsonTypeInfo owner) =>
+        owner.PreferredPropertyObjectCreationHandling ?? owner.Options.PreferredObjectCreationHandling;
+
     private static void ApplyPopulatePreference(JsonPropertyInfo property, JsonTypeInfo owner)
     {
-        var preferred = owner.PreferredPropertyObjectCreationHandling ?? owner.Options.PreferredObjectCreationHandling;
-        if (preferred != JsonObjectCreationHandling.Populate || property.ObjectCreationHandling is not null) return;
+        if (property.ObjectCreationHandling is not null || !IsPopulated(property, owner)) return;
         if (property.Set is not null)
         {
             // Populating would add the stored elements to the initial ones, or to a collection that objects share.

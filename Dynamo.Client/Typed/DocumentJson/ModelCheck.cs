@@ -43,8 +43,11 @@ internal sealed class ModelCheck
 
     private ModelCheck(DocumentContracts contracts) => _contracts = contracts;
 
+    /// <summary>Whether a read populates a member of the model, at any depth.</summary>
+    public bool HasPopulatedMembers { get; private set; }
+
     /// <exception cref="NotSupportedException">The model has faults. The message lists each with its cure.</exception>
-    public static void Run(Type model, DocumentContracts contracts)
+    public static ModelCheck Run(Type model, DocumentContracts contracts)
     {
         var refusal = $"{TypeNames.Of(model)} cannot be stored as a document.";
         var check = new ModelCheck(contracts);
@@ -60,7 +63,7 @@ internal sealed class ModelCheck
             throw new NotSupportedException($"{refusal} {e.Message}{cure}", e);
         }
 
-        if (check._faults.Count == 0) return;
+        if (check._faults.Count == 0) return check;
         var problems = check._faults.Distinct()
             .GroupBy(fault => fault.Problem, fault => fault.Subject)
             .Select(subjects => $"{string.Join(", ", subjects)}: {subjects.Key}");
@@ -126,6 +129,7 @@ internal sealed class ModelCheck
     private void Visit(JsonPropertyInfo property, JsonTypeInfo owner)
     {
         if (property.Get is null || DocumentContracts.IsIgnored(property.AttributeProvider)) return;
+        HasPopulatedMembers |= DocumentContracts.IsPopulated(property, owner);
         if (ProblemOf(property, owner) is { } problem)
         {
             var name = (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;

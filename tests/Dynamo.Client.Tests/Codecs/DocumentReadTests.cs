@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -62,6 +63,13 @@ public sealed class DocumentReadTests
         Assert.Equal(Stored, Rewritten<Post>(Stored));
         Assert.Contains("A", Read<Post>(Stored).Tags);
         Assert.Empty(new Post().Shared);
+    }
+
+    [Fact]
+    public void A_read_fails_if_populating_a_collection_changes_another_member()
+    {
+        AssertUnreadable<Basket>("""{"changes":2,"lines":["a","b"]}""", "each read changes Basket.Changes");
+        Assert.Equal(2, Read<Basket>("""{"changes":2,"lines":[]}""").Changes);
     }
 
     [Fact]
@@ -134,6 +142,16 @@ public sealed class DocumentReadTests
 
         [JsonIgnore]
         public int Cache { get; set; }
+    }
+
+    [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
+    private sealed class Basket
+    {
+        public Basket() => Lines.CollectionChanged += (_, _) => Changes++;
+
+        public int Changes { get; private set; }
+
+        public ObservableCollection<string> Lines { get; } = [];
     }
 
     [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
