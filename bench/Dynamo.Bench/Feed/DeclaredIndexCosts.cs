@@ -1,7 +1,5 @@
 using System.Diagnostics;
-using System.Net.Http.Json;
 using System.Text;
-using System.Text.Json;
 using Dynamo.Bench.Large;
 using Dynamo.Client;
 using Dynamo.Client.Indexes;
@@ -9,9 +7,7 @@ using Dynamo.Core.Indexes;
 
 namespace Dynamo.Bench.Feed;
 
-/// <summary>
-/// A declared index: what its build costs other requests, a lookup over HTTP, and the delay until a write is found.
-/// </summary>
+/// <summary>A declared index: what its build costs other requests, and the delay until a write is found.</summary>
 internal sealed class DeclaredIndexCosts(FeedBench bench) : IndexBench(bench)
 {
     private const string Bucket = "declared", Name = "term";
@@ -23,25 +19,12 @@ internal sealed class DeclaredIndexCosts(FeedBench bench) : IndexBench(bench)
         await Bench.System.ForEachNumberAsync(0, Keys, key => WriteAsync(key, $"t{key / Matches}"));
         await Bench.System.SettleAsync();
         await MeasureBuildAsync();
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        var url = $"{(await Bench.Cluster.StatusAsync(0)).Http}/buckets/{Bucket}";
-        Console.WriteLine($"| Over HTTP | {Throughput.Heading} | Rate ratio |\n|---|---|---|");
-        await MeasureLookupsAsync(
-            keys => CountAsync(http.PostAsJsonAsync($"{url}/batch-get", new { keys }), "results"),
-            term => CountAsync(http.GetAsync($"{url}/indexes/{Name}?term=t{term}"), "items"));
         await MeasureDelayAsync(term => Index.FindAsync(term).AnyAsync(Bench.Cancellation));
     }
 
     protected override Task WriteAsync(int key, string term) => Bench.System.Dynamo.OverwriteAsync(
         new DynamoKey($"{key}", Bucket),
         Encoding.UTF8.GetBytes($$"""{"term":"{{term}}"}""".PadRight(Bench.System.Data.ValueBytes)));
-
-    private static async Task<int> CountAsync(Task<HttpResponseMessage> request, string list)
-    {
-        using var response = await request;
-        return (await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty(list)
-            .GetArrayLength();
-    }
 
     private async Task MeasureBuildAsync()
     {

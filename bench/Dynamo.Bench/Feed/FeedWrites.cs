@@ -1,9 +1,8 @@
 using Dynamo.Bench.Large;
-using Dynamo.Client;
 
 namespace Dynamo.Bench.Feed;
 
-/// <summary>What a feed costs inserts, and how fast a consumer catches up on them. Three buckets take turns.</summary>
+/// <summary>What a feed costs inserts. Three buckets take turns.</summary>
 internal sealed class FeedWrites(FeedBench bench)
 {
     private const string Plain = "plain", Unread = "unread", Followed = "followed";
@@ -15,15 +14,12 @@ internal sealed class FeedWrites(FeedBench bench)
     {
         await bench.Cluster.AddFeedAsync(Unread);
         await bench.Cluster.AddFeedAsync(Followed);
-        var cursor = (await WatchAsync(DynamoWatch.Now).LastAsync(bench.Cancellation)).Cursor;
         Console.WriteLine($"| Operation | {Throughput.Heading} | Rate ratio |\n|---|---|---|");
         var inserts = await Turns.AlternateAsync(
             bench.Rounds, [() => InsertAsync(Plain), () => InsertAsync(Unread), InsertFollowedAsync]);
         foreach (var (name, phases) in ((string[])["no feed", "feed", "feed and consumer"]).Zip(inserts))
             Console.WriteLine($"| Insert, {name} | {phases} | {phases.RatioTo(inserts[0])} |");
-        await bench.System.SettleAsync();
-        var reads = await bench.RepeatAsync(_keys[Unread], _ => CatchUpAsync(cursor));
-        Console.WriteLine($"| Catch up on {_keys[Unread]:N0} inserts | {reads} | |\n");
+        Console.WriteLine();
     }
 
     private Task<Throughput> InsertAsync(string bucket) =>
@@ -40,15 +36,4 @@ internal sealed class FeedWrites(FeedBench bench)
             await consumer.UntilAsync(() => seen.HasAll, "see every write");
         });
     }
-
-    private async Task CatchUpAsync(string cursor)
-    {
-        var seen = new SeenKeys(0, _keys[Unread]);
-        await foreach (var page in WatchAsync(cursor))
-            foreach (var change in page.Changes) seen.Add(change);
-        if (!seen.HasAll) throw new BenchException("a consumer is caught up, but lacks a key");
-    }
-
-    private IAsyncEnumerable<FeedPage> WatchAsync(string from) =>
-        bench.Reader.WatchAsync(new DynamoWatch(Unread) { From = from, UntilCaughtUp = true }, null, bench.Cancellation);
 }

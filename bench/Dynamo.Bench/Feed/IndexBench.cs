@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Dynamo.Bench.Large;
 
 namespace Dynamo.Bench.Feed;
 
@@ -16,25 +15,6 @@ internal abstract class IndexBench(FeedBench bench)
     protected int Keys => bench.IndexedKeys;
 
     protected abstract Task WriteAsync(int key, string term);
-
-    /// <summary>Both functions return the number of values that they have read.</summary>
-    protected async Task MeasureLookupsAsync(Func<IEnumerable<string>, Task<int>> get, Func<int, Task<int>> find)
-    {
-        await bench.System.SettleAsync();
-        bench.System.InFlight = 16;
-        var reads = await Turns.AlternateAsync(bench.Rounds, [
-            () => TurnAsync(term => get(Enumerable.Range(term * Matches, Matches).Select(key => $"{key}"))),
-            () => TurnAsync(find),
-        ]);
-        foreach (var (name, phases) in ((string[])["Batch get", "Lookup"]).Zip(reads))
-            Console.WriteLine($"| {name} of {Matches} | {phases} | {phases.RatioTo(reads[0])} |");
-    }
-
-    private Task<Throughput> TurnAsync(Func<int, Task<int>> read) =>
-        bench.System.RunOnNumbersAsync(Task.Delay(Turns.Turn, bench.Cancellation), Keys / Matches, async term =>
-        {
-            if (await read(term) != Matches) throw new BenchException($"the term {term} does not have {Matches} matches");
-        });
 
     protected async Task MeasureDelayAsync(Func<string, ValueTask<bool>> isFound)
     {

@@ -1,11 +1,10 @@
-using Dynamo.Bench.Large;
 using Dynamo.Client;
 using Dynamo.Client.Indexes;
 using Dynamo.Client.Typed;
 
 namespace Dynamo.Bench.Feed;
 
-/// <summary>A secondary index: the time to build it, the cost of a lookup, and the delay until a write is found.</summary>
+/// <summary>A secondary index: the time to build it, and the delay until a write is found.</summary>
 internal sealed class IndexCosts(FeedBench bench) : IndexBench(bench)
 {
     private const string Bucket = "indexed";
@@ -17,11 +16,7 @@ internal sealed class IndexCosts(FeedBench bench) : IndexBench(bench)
         await Bench.Cluster.AddFeedAsync(Bucket);
         await Bench.System.ForEachNumberAsync(0, Keys, key => WriteAsync(key, $"{key / Matches}"));
         var builds = await Bench.RepeatAsync(Keys, repeat => IndexOf(Bench, repeat).CatchUpAsync(Bench.Cancellation));
-        Console.WriteLine($"| Operation | {Throughput.Heading} | Rate ratio |\n|---|---|---|");
-        Console.WriteLine($"| Index {Keys:N0} existing keys | {builds} | |");
-        await MeasureLookupsAsync(
-            async keys => (await Bench.Reader.GetBatchAsync(keys.Select(key => new DynamoKey(key, Bucket)))).Count,
-            term => _index.FindAsync($"{term}").CountAsync().AsTask());
+        Console.WriteLine($"Indexed {Keys:N0} existing keys at {builds.PerSecond} a second.");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Bench.Cancellation);
         var following = _index.RunAsync(stop.Token);
         await MeasureDelayAsync(term => _index.FindAsync(term).AnyAsync(Bench.Cancellation));

@@ -1,24 +1,20 @@
 using System.CommandLine;
 using Dynamo.Bench.Large;
+using Dynamo.Client;
 
 namespace Dynamo.Bench.Ranges;
 
-/// <summary>`ranges`: inserts and queries of items on three durable nodes, against plain keys and batch gets.</summary>
+/// <summary>`ranges`: the maintenance of three durable nodes that hold one large collection.</summary>
 internal static class RangesCommand
 {
     public static Command Create()
     {
         var items = BenchOptions.Number("--items", "Items, and as many plain keys.", 1_000_000, 80_000, 1_000_000_000);
-        var rounds = BenchOptions.Number("--rounds", "Turns of 2 s in each phase.", 10, 1, 100);
         var memory = BenchOptions.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
         var build = BenchOptions.OneBuild();
-        var maintenance = new Option<bool>("--maintenance")
+        var command = new Command("ranges", "Takes a large collection through a refill, a join, a backup and a restore.")
         {
-            Description = "Afterwards take the collection through a refill, a join, a backup and a restore.",
-        };
-        var command = new Command("ranges", "Measures items and queries against plain keys and batch gets.")
-        {
-            items, rounds, memory, build, maintenance,
+            items, memory, build,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -27,8 +23,9 @@ internal static class RangesCommand
             await using var system = await LoadedSystem.StartAsync("dynamo-durable", wanted, plain, cancellation);
             await using var cluster = new ClusterControl(system, cancellation);
             var set = new ItemSet(CollectionMaintenance.MovingName(await cluster.InfoAsync()), plain.Keys);
-            await new RangesTable(system, set, cancellation).RunAsync(parsed.GetValue(rounds));
-            if (!parsed.GetValue(maintenance)) return;
+            await system.ForEachNumberAsync(0, set.Count, item =>
+                system.Dynamo.PutAsync(set.KeyOf(set.Scrambled(item)), plain.NextValue(), DynamoContext.None));
+            await system.LoadAsync(plain.Keys);
             await new CollectionMaintenance(system, cluster, set, (long)set.Count + system.Keys, cancellation).RunAsync();
         });
         return command;

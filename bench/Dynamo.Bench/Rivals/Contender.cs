@@ -13,7 +13,7 @@ internal sealed class Contender : IAsyncDisposable
     /// <summary>The product's names in `--systems`.</summary>
     public const string Dotnet = "dynamo", Http = "http";
 
-    private const int Sessions = 2000;
+    private const int Sessions = 20_000;
 
     // The default of ASP.NET Core's session state.
     private static readonly DistributedCacheEntryOptions SessionExpiry = new()
@@ -28,9 +28,8 @@ internal sealed class Contender : IAsyncDisposable
     private int _lastKey;
     private int _lastSession;
 
-    private Contender(string title, LoadedSystem system, IStoreClient client, IFeatures? features)
+    private Contender(string title, LoadedSystem system, IStoreClient client)
     {
-        Features = features;
         Title = title;
         System = system;
         _client = client;
@@ -48,7 +47,10 @@ internal sealed class Contender : IAsyncDisposable
     public LoadedSystem System { get; }
 
     /// <summary>Null: the system has none of the feature rows.</summary>
-    public IFeatures? Features { get; }
+    public IFeatures? Features { get; private init; }
+
+    /// <summary>Null: the system has none of the bulk rows.</summary>
+    public IBulkJobs? BulkJobs { get; private init; }
 
     public bool HasCache => _cache is not null;
 
@@ -64,13 +66,24 @@ internal sealed class Contender : IAsyncDisposable
             if (rival is not null)
             {
                 var client = await rival.ConnectAsync([.. addresses.Select(int.Parse)]);
-                return new(rival.Title, system, client, client is PostgresClient postgres ? new PostgresFeatures(postgres) : null);
+                if (client is not PostgresClient postgres) return new(rival.Title, system, client);
+                return new(rival.Title, system, client)
+                {
+                    Features = new PostgresFeatures(postgres),
+                    BulkJobs = new PostgresBulkJobs(postgres, addresses[0]),
+                };
             }
             var product = $"AkkaDynamo {build.Label}".TrimEnd();
             if (name != Http)
-                return new($"{product}, .NET client", system, new DynamoStoreClient(system.Dynamo), new DynamoFeatures(system));
+            {
+                return new($"{product}, .NET client", system, new DynamoStoreClient(system.Dynamo))
+                {
+                    Features = new DynamoFeatures(system),
+                    BulkJobs = new DynamoBulkJobs(system, cancellation),
+                };
+            }
             var urls = await HttpKeys.UrlsOfAsync(addresses);
-            return new($"{product}, HTTP", system, new HttpStoreClient(urls), new HttpFeatures(urls, new(system)));
+            return new($"{product}, HTTP", system, new HttpStoreClient(urls)) { Features = new HttpFeatures(urls, new(system)) };
         }
         catch
         {
@@ -132,6 +145,7 @@ internal sealed class Contender : IAsyncDisposable
         {
             await _services.DisposeAsync();
             if (Features is not null) await Features.DisposeAsync();
+            if (BulkJobs is not null) await BulkJobs.DisposeAsync();
             await _client.DisposeAsync();
         }
         finally

@@ -16,7 +16,7 @@ internal sealed class Postgres : Rival
 
     public override string Title => "PostgreSQL";
 
-    public override IReadOnlyList<string> Programs => ["postgres", "initdb", "pg_basebackup"];
+    public override IReadOnlyList<string> Programs => ["postgres", "initdb", "pg_basebackup", "psql", "pg_dump", "pg_restore"];
 
     public override Task<IStoreClient> ConnectAsync(IReadOnlyList<int> ports) => PostgresClient.ConnectAsync(ports[0]);
 

@@ -15,8 +15,9 @@ internal static class RivalsCommand
     public static Command Create()
     {
         var systems = new Choices<string>("--systems", Contender.Names, name => name);
-        var rows = new Choices<string>(
-            "--rows", [.. RivalsRow.All.Select(row => row.Id), .. FeatureRow.All.Select(row => row.Id)], id => id);
+        string[] ids =
+            [.. RivalsRow.All.Select(row => row.Id), .. FeatureRow.All.Select(row => row.Id), .. BulkRow.All.Select(row => row.Id)];
+        var rows = new Choices<string>("--rows", ids, id => id);
         var keys = BenchOptions.Number("--keys", "Keys to load.", 2000, 1000, MaxKeys);
         var garageKeys = BenchOptions.Number("--garage-keys", "Max keys for Garage.", MaxKeys, 1000, MaxKeys);
         var valueBytes = BenchOptions.Number("--value-bytes", "Bytes of a value.", 100, 16, 1 << 16);
@@ -50,8 +51,7 @@ internal static class RivalsCommand
                     contenders.Add(await Contender.StartAsync(name, build, own, cancellation));
                     await PrepareAsync(contenders[^1], TimeSpan.FromSeconds(parsed.GetValue(warmUp)));
                 }
-                var bars = await new RivalsTable(contenders, parsed.GetValue(rounds)).RunAsync(
-                    RivalsRow.All.Where(row => chosenRows.Contains(row.Id)), FeatureRow.All.Where(row => chosenRows.Contains(row.Id)));
+                var bars = await new RivalsTable(contenders, parsed.GetValue(rounds)).RunAsync([.. chosenRows]);
                 if (chart is null) return;
                 await File.WriteAllTextAsync(chart, RivalsChart.Of(bars, CaptionOf(contenders, data)), cancellation);
             }

@@ -12,18 +12,19 @@ internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int round
     private readonly Turns _turns = new([.. contenders.Select(contender => contender.System)]);
 
     /// <returns>The rates, for the chart.</returns>
-    public async Task<IReadOnlyList<ChartBar>> RunAsync(IEnumerable<RivalsRow> rows, IEnumerable<FeatureRow> features)
+    public async Task<IReadOnlyList<ChartBar>> RunAsync(HashSet<string> ids)
     {
         var bars = new List<ChartBar>();
         _turns.Begin();
         foreach (var contender in contenders) contender.System.WarmPageCache();
         _turns.Row("Keys", system => $"{system.Keys:N0}");
-        foreach (var row in rows)
+        foreach (var row in RivalsRow.All.Where(row => ids.Contains(row.Id)))
         {
             if (row.IsLone) await MeasureLatencyAsync(row);
             else bars.AddRange(await MeasureRateAsync(row));
         }
-        foreach (var feature in features) await MeasureFeatureAsync(feature);
+        foreach (var row in FeatureRow.All.Where(row => ids.Contains(row.Id))) await MeasureFeatureAsync(row);
+        foreach (var row in BulkRow.All.Where(row => ids.Contains(row.Id))) await MeasureBulkAsync(row);
         _turns.Row("Peak RSS of a node, MiB", system => system.IsProduct ? $"{system.PeakBytesOfNodes.Max() >> 20:N0}" : "");
         _turns.Row("Requests that were retried", system => system.Retries);
         return bars;
@@ -68,6 +69,21 @@ internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int round
             var done = await system.RunOnNumbersAsync(Task.Delay(Turns.Turn), FeatureRow.Keys, requests[system]);
             system.InFlight = usual;
             return done;
+        }
+    }
+
+    // The CPU time of the commands is not counted, so the row shows only the rates.
+    private async Task MeasureBulkAsync(BulkRow row)
+    {
+        var turns = new Turns([.. contenders.Where(c => c.BulkJobs is not null).Select(c => c.System)]);
+        var phases = await turns.RepeatAsync(RunAsync, rounds: 1);
+        _turns.Row(row.Title, system => $"{phases.GetValueOrDefault(system)?.PerSecond}");
+
+        async Task<Throughput> RunAsync(LoadedSystem system)
+        {
+            var job = await _contenderOf[system].BulkJobs!.PrepareAsync(row.Id, $"run_{Guid.NewGuid():n}");
+            await system.SettleAsync();
+            return await system.TimeAsync(BulkRow.Records, job);
         }
     }
 

@@ -39,6 +39,11 @@ internal sealed class DynamoFeatures(LoadedSystem system) : IFeatures
                 string[] members = [.. Enumerable.Range(0, SetSize).Select(member => $"member-{member:d8}")];
                 await system.ForEachNumberAsync(0, Sets, set => _client.ApplyAsync(new($"k{set}", "sets"), DynamoUpdate.Add(members)));
                 return key => _client.GetSetAsync(new($"k{key % Sets}", "sets"));
+            case "map-get" or "map-update":
+                await system.ForEachNumberAsync(0, Sets, map => IncrementFieldsAsync(map, Enumerable.Range(0, SetSize)));
+                return row == "map-get"
+                    ? key => _client.GetMapAsync(new($"k{key % Sets}", "maps"))
+                    : key => IncrementFieldsAsync(key % Sets, [key % SetSize]);
             case "query":
                 var items = new DynamoKey("k", "items");
                 await system.ForEachNumberAsync(0, Items, item => _client.OverwriteAsync(items with { Sort = $"{item:d6}" }, _value));
@@ -62,6 +67,9 @@ internal sealed class DynamoFeatures(LoadedSystem system) : IFeatures
     }
 
     private Task OverwriteAsync(int key) => _client.OverwriteAsync(new($"k{key}", "plain"), _value);
+
+    private Task IncrementFieldsAsync(int map, IEnumerable<int> fields) => _client.ApplyAsync(
+        new($"k{map}", "maps"), DynamoUpdate.Map(fields.ToDictionary(field => $"field-{field:d8}", _ => DynamoUpdate.Increment())));
 
     private async Task LookUpAsync(int key) =>
         Expect(Page, (await _client.FindPageAsync("people", "mail", new IndexQuery($"m{key % Terms}"))).Items.Count);

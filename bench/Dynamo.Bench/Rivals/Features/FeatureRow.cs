@@ -17,6 +17,8 @@ internal sealed record FeatureRow(string Id, string Title, int InFlight)
         new("overwrite", "Overwrites", 64),
         new("counter", "Increments", 64),
         new("set-get", "Gets of a set of 1,000", 8),
+        new("map-get", "Gets of a map of 1,000", 8),
+        new("map-update", "Increments in such a map", 8),
         new("query", "Queries of 20 items", 64),
         new("listing", "Listings of 20,000 keys", 1),
         new("lookup", "Index lookups of 20 records", 16),

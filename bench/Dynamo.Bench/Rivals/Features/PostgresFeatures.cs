@@ -23,7 +23,10 @@ internal sealed class PostgresFeatures(PostgresClient client) : IFeatures
         create index on people ((v->>'mail'));
         create table sets as select k, 'member-' || lpad(m::text, 8, '0') m
         from generate_series(0, {Sets - 1}) k, generate_series(0, {SetSize - 1}) m;
-        alter table sets add primary key (k, m)
+        alter table sets add primary key (k, m);
+        create table maps as select k, 'field-' || lpad(f::text, 8, '0') f, 0::bigint n
+        from generate_series(0, {Sets - 1}) k, generate_series(0, {SetSize - 1}) f;
+        alter table maps add primary key (k, f)
         """;
 
     private bool _isLoaded;
@@ -41,11 +44,13 @@ internal sealed class PostgresFeatures(PostgresClient client) : IFeatures
             "overwrite" => key => client.WriteAsync("update plain set v = repeat('y', 100) where k = $1", Number(key)),
             "counter" => key => client.WriteAsync("update plain set n = n + 1 where k = $1", Number(key)),
             "set-get" => key => client.ReadAllAsync("select m from sets where k = $1", Number(key % Sets)),
+            "map-get" => key => client.ReadAllAsync("select f, n from maps where k = $1", Number(key % Sets)),
+            "map-update" => key => client.WriteAsync(
+                "update maps set n = n + 1 where k = $1 and f = $2", Number(key % Sets), Text($"field-{key % SetSize:d8}")),
             "query" => key => client.ReadAllAsync(
                 $"select s, v from entries where k = 0 and s >= $1 order by s limit {Page}", Number(key % (Items - Page))),
             "listing" => _ => client.ReadAllAsync("select k from plain order by k"),
-            "lookup" => key => client.ReadAllAsync(
-                "select k, v from people where v->>'mail' = $1", new NpgsqlParameter<string> { TypedValue = $"m{key % Terms}" }),
+            "lookup" => key => client.ReadAllAsync("select k, v from people where v->>'mail' = $1", Text($"m{key % Terms}")),
             _ => key => client.WriteAsync(
                 "update people set v = jsonb_set(v, '{revision}', to_jsonb($2)) where k = $1", Number(key % Items), Number(key)),
         };
@@ -54,4 +59,6 @@ internal sealed class PostgresFeatures(PostgresClient client) : IFeatures
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     private static NpgsqlParameter<long> Number(long value) => new() { TypedValue = value };
+
+    private static NpgsqlParameter<string> Text(string value) => new() { TypedValue = value };
 }
