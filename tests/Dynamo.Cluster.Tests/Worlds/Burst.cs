@@ -18,10 +18,20 @@ internal sealed class Burst(Workload workload, Catalog catalog, Hotspot hotspot)
     private int _requests;
 
     /// <param name="applications">Each application's endpoint, and its client unless it uses HTTP.</param>
-    public Task RunAsync(IEnumerable<(IEndpoint Endpoint, DynamoClient? Client)> applications) => Task.WhenAll(
-        from application in applications
-        from call in Enumerable.Range(0, CallsInFlight)
-        select CallAsync(application.Endpoint, application.Client));
+    /// <param name="bystander">Reads other keys meanwhile. Without those, <see cref="Starvation"/> cannot judge a hotspot.</param>
+    public async Task RunAsync(IEnumerable<(IEndpoint Endpoint, DynamoClient? Client)> applications, IEndpoint bystander)
+    {
+        var calls = Task.WhenAll(
+            from application in applications
+            from call in Enumerable.Range(0, CallsInFlight)
+            select CallAsync(application.Endpoint, application.Client));
+        for (var number = 0; !calls.IsCompleted; number++)
+        {
+            var get = new Operation(Verb.Get, new Key(Workload.Plain, $"bystander-{number}"));
+            await workload.SendAsync(bystander, isStrict: false, get);
+        }
+        await calls;
+    }
 
     private async Task CallAsync(IEndpoint endpoint, DynamoClient? client)
     {

@@ -162,7 +162,7 @@ internal sealed class World : IAsyncDisposable
             var client = UsesHttp(i) ? null : await ConnectAsync(Credentials.Application);
             applications.Add((client is null ? _http : EndpointOf(client), client));
         }
-        await new Burst(workload, _catalog, _draw.Hotspot).RunAsync(applications);
+        await new Burst(workload, _catalog, _draw.Hotspot).RunAsync(applications, EndpointOf(_clients[0]));
     }
 
     private async Task CheckAsync(Workload workload, IndexUser indexUser, Tenant? tenant)
