@@ -14,7 +14,7 @@ internal sealed class IncomingPartition(
     int partition, HashRing ring, ImmutableArray<NodeId> owners, StorageKey? resumeAfter, TimeSpan began,
     FillCause cause = FillCause.Move)
 {
-    private readonly Queue<NodeId> _toCompare = new(cause == FillCause.Lag ? [] : owners);
+    private readonly Queue<NodeId> _toCompare = new(ComparisonsOf(owners, cause));
     private readonly Dictionary<NodeId, StoreGaps> _compared = [];
     private NodeId? _streamedFrom;
 
@@ -43,7 +43,7 @@ internal sealed class IncomingPartition(
     /// <summary>The next comparison may end early and ask for a stream, once for each source of a refill.</summary>
     public bool MayStream => cause == FillCause.Gap && _streamedFrom != NextToCompare;
 
-    /// <summary>The gaps that each source had during its comparison.</summary>
+    /// <summary>The gaps that each source had during its first comparison.</summary>
     public IReadOnlyDictionary<NodeId, StoreGaps> SourceGaps => _compared;
 
     /// <summary>A source whose gap may only mean that it is a founder which has just started.</summary>
@@ -64,10 +64,19 @@ internal sealed class IncomingPartition(
     /// <summary>This node is an owner already, so the comparisons suffice.</summary>
     internal void SkipStream() => IsCopied = true;
 
-    public void Compared(StoreGaps sourceGaps) => _compared[_toCompare.Dequeue()] = sourceGaps;
+    public void Compared(StoreGaps sourceGaps) => _compared.TryAdd(_toCompare.Dequeue(), sourceGaps);
 
     public PartitionProgress Progress(TimeSpan now) => new(
         partition, owners.IsEmpty ? null : Source, Keys, Bytes, IsCopied ? 1 : ring.Covered(partition, Cursor), now - began, "");
+
+    // A put that this node acknowledged before it lost its disk may still be in flight, and reach its quorum on a source that
+    // has been compared. The comparison with its coordinator outlasts the put, so a refill then asks the earlier sources again.
+    private static ImmutableArray<NodeId> ComparisonsOf(ImmutableArray<NodeId> owners, FillCause cause) => cause switch
+    {
+        FillCause.Lag => [],
+        FillCause.Gap => [.. owners, .. owners.SkipLast(1)],
+        _ => owners,
+    };
 }
 
 /// <summary>A received chunk; those of its records that belong to this node are stored.</summary>

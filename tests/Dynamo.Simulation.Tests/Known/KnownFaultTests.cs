@@ -58,6 +58,7 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         DisasterScripts.LoseNewDiskInPartition,
         DisasterScripts.FoundBesideLostNewDisk,
         DisasterScripts.LoseBothNewDisksInTurn,
+        RegisterScripts.QueryAfterRefusedPut,
         () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 700),
         () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 1000),
         () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 1400),

@@ -1,4 +1,3 @@
-using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -17,22 +16,8 @@ internal sealed record KnownFault(string Name, Func<SimulationRun> Script, Func<
 /// </summary>
 internal static class KnownFaults
 {
-    public static IReadOnlyList<KnownFault> All { get; } =
-    [
-        // The refused put leaves a promise on one primary. A read of that item then needs a round, which must write.
-        new("read-after-a-put-that-failed-disks-refuse", RegisterScripts.QueryAfterRefusedPut, (found, world) =>
-            Breaks(Hazard.TooFewVoters, Rule.Available)(found, world)
-            && found.Text.StartsWith($"{Verb.Query} {Workload.Registers}/", StringComparison.Ordinal)
-            && found.Text.Contains("the key is linearizable", StringComparison.Ordinal)),
-
-        // A plain put is spread before its coordinator's sync, and a comparison waits for no replica's sync.
-        new("refill-misses-put-beside-two-slow-disks", HungDiskCourses.PutBesideTwoSlowDisks,
-            Breaks(Hazard.RefillBesideTwoSlowDisks, Rule.StrictQuorums)),
-    ];
+    public static IReadOnlyList<KnownFault> All { get; } = [];
 
     /// <returns>Null: the violation is new.</returns>
     public static string? NameOf(Violation found, SimWorld world) => All.FirstOrDefault(fault => fault.Signature(found, world))?.Name;
-
-    private static Func<Violation, SimWorld, bool> Breaks(Hazard hazard, params Rule[] rules) =>
-        (found, world) => rules.Contains(found.Rule) && world.Cluster!.Hazards.Contains(hazard);
 }

@@ -17,12 +17,16 @@ internal static class RegisterScripts
         var primaries = run.Cluster.PrimariesOf(item.Stored);
         run.Kill(primaries[2]);
         primaries[1].Disk.IsFull = true;
-        run.Cluster.Hazards.Add(Hazard.TooFewVoters);
         Assert.True(Query().IsOk);
         Assert.False(run.Send(new Operation(Verb.Overwrite, item))[0].IsOk);
 
         var query = Query();
 
+        // The refused put has left a promise, so the read needs a round, which must write.
+        Assert.Matches($"the key is linearizable, .*missing: .*{primaries[1].Id}", query.Error);
+        primaries[1].Disk.IsFull = false;
+        run.Pass(3);
+        query = Query();
         return run.Summary(query.IsOk ? [] : [new Violation(Rule.Available, $"{query}")]);
 
         Operation Query() =>

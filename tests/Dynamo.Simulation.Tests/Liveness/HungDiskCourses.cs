@@ -1,5 +1,4 @@
 using Dynamo.Protocol;
-using Dynamo.Simulation.Tests.Known;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -48,13 +47,6 @@ internal sealed class HungDiskCourses
     /// <summary>The third node's sync completes the quorum, after the refill has compared with that node.</summary>
     public static IEnumerable<Violation> LoseDiskBesideSlowReplica(ScriptedRun run, Verb verb, double? ttl = null) =>
         new HungDiskCourses(run, verb, ttl).SyncThirdStoreLate();
-
-    public static SimulationRun PutBesideTwoSlowDisks()
-    {
-        using var run = new ScriptedRun(Scenario.Usual, Options);
-        run.Cluster.Hazards.Add(Hazard.RefillBesideTwoSlowDisks);
-        return run.Summary(LoseDiskBesideSlowReplica(run, Verb.Put));
-    }
 
     private IEnumerable<Violation> SyncOwnStoreLate()
     {

@@ -97,8 +97,9 @@ public sealed class HungDiskTests
 
     [Theory]
     [InlineData(Verb.Update, null)]
+    [InlineData(Verb.Put, null)]
     [InlineData(Verb.Put, 3600.0)]
-    public void A_refill_misses_no_update_and_no_put_with_a_ttl(Verb verb, double? ttl) =>
+    public void A_refill_misses_no_write_that_a_slow_replica_acknowledges_later(Verb verb, double? ttl) =>
         AssertPasses(run => HungDiskCourses.LoseDiskBesideSlowReplica(run, verb, ttl));
 
     [Theory]

@@ -62,11 +62,11 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         foreach (var item in history.Items.DistinctBy(item => (item.Bucket, item.Collection)).Take(Probes / 2))
         {
             var (range, quorum) = (Oracle.RangeOfCollection(item), workload.Quorums[item.Bucket]);
-            if (item.Bucket == Workload.Registers && !_oracle.CanVote(range, quorum.N, storesValue: false))
-                cluster.Hazards.Add(Known.Hazard.TooFewVoters);
+            // A read of a linearizable item may need a round, like a get of that item.
+            var hasVoters = item.Bucket != Workload.Registers || _oracle.CanVote(range, quorum.N, storesValue: false);
             await SendAsync(
                 new Operation(Verb.Query, new Key(item.Bucket, "")) { Selection = new(item.Collection) },
-                _oracle.CanRead(range, quorum));
+                hasVoters && _oracle.CanRead(range, quorum));
         }
         var canList = _oracle.Partitions.All(p => _oracle.CanRead(_oracle.RangeOf(p), workload.Quorums[Workload.Plain]));
         await SendAsync(new Operation(Verb.List, new Key(Workload.Plain, "")), canList);

@@ -81,9 +81,6 @@ public sealed class SimCluster : IDisposable
 
     public Shape Shape => _options.Shape;
 
-    /// <summary>The circumstances of known faults that the run has brought about.</summary>
-    public HashSet<Known.Hazard> Hazards { get; } = [];
-
     public bool IsVolatile => _options.IsVolatile;
 
     public IReadOnlyList<SimNode> Nodes => _nodes;
