@@ -1,4 +1,4 @@
-using System.Collections.Immutable;
+using System.Collections.ObjectModel;
 using System.Text;
 using Dynamo.Core.DataTypes;
 
@@ -27,9 +27,16 @@ public abstract record DynamoData
         DataView.Set(var elements) => new SetData([.. elements.Select(e => e.Bytes)]),
         DataView.Register(var value) => new RegisterData(value),
         DataView.Flag(var isOn) => new FlagData(isOn),
-        DataView.Map(var fields) => new MapData(fields.ToImmutableSortedDictionary(f => new DynamoField(f.Key.Name, (DynamoFieldType)f.Key.Kind), f => Of(f.Value))),
+        DataView.Map map => MapOf(map),
         _ => throw new NotSupportedException($"{view} is not a known data type"),
     };
+
+    private static MapData MapOf(DataView.Map map)
+    {
+        var fields = new OrderedDictionary<DynamoField, DynamoData>(map.Fields.Length);
+        foreach (var (field, view) in map.Fields) fields[new(field.Name, (DynamoFieldType)field.Kind)] = Of(view);
+        return new MapData(new ReadOnlyDictionary<DynamoField, DynamoData>(fields));
+    }
 }
 
 /// <summary>A counter.</summary>

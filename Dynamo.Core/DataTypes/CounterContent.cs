@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
@@ -55,6 +56,8 @@ internal sealed class CounterContent : DataContent
     {
         get
         {
+            // Only two tenures can have counted one increment.
+            if (_parts is [var only]) return only.Sum;
             Int128 sum = 0;
             var met = new HashSet<ulong>();
             foreach (var part in _parts)
@@ -171,16 +174,19 @@ internal sealed class CounterContent : DataContent
         {
             VersionCodec.Write(to, part.Dot);
             to.Signed(part.Sum);
-            Write(to, [.. part.Recent.Where(c => !c.IsAgain)]);
-            Write(to, [.. part.Recent.Where(c => c.IsAgain)]);
+            Write(to, part.Recent, isAgain: false);
+            Write(to, part.Recent, isAgain: true);
         }
     }
 
-    private static void Write(ByteWriter to, Counted[] increments)
+    private static void Write(ByteWriter to, ImmutableArray<Counted> increments, bool isAgain)
     {
-        to.Count(increments.Length);
+        var count = 0;
+        foreach (var counted in increments) count += counted.IsAgain == isAgain ? 1 : 0;
+        to.Count(count);
         foreach (var counted in increments)
         {
+            if (counted.IsAgain != isAgain) continue;
             to.Fixed64(counted.WriteId);
             to.Signed(counted.By);
         }
@@ -188,16 +194,23 @@ internal sealed class CounterContent : DataContent
 
     public static CounterContent Read(ref ByteReader from)
     {
-        var parts = ImmutableArray.CreateBuilder<Part>(from.ListLength(13));
-        while (parts.Count < parts.Capacity)
-            parts.Add(new Part(VersionCodec.ReadDot(ref from), from.Signed(), [.. ReadIncrements(ref from, isAgain: false), .. ReadIncrements(ref from, isAgain: true)]));
-        return new CounterContent(parts.MoveToImmutable());
+        var parts = new Part[from.ListLength(13)];
+        for (var i = 0; i < parts.Length; i++)
+        {
+            var dot = VersionCodec.ReadDot(ref from);
+            var sum = from.Signed();
+            var first = ReadIncrements(ref from, isAgain: false);
+            parts[i] = new Part(dot, sum, first.AddRange(ReadIncrements(ref from, isAgain: true)));
+        }
+        return new CounterContent(ImmutableCollectionsMarshal.AsImmutableArray(parts));
     }
 
-    private static Counted[] ReadIncrements(ref ByteReader from, bool isAgain)
+    private static ImmutableArray<Counted> ReadIncrements(ref ByteReader from, bool isAgain)
     {
-        var increments = new Counted[from.ListLength(9)];
-        for (var i = 0; i < increments.Length; i++) increments[i] = new Counted(from.Fixed64(), from.Signed(), isAgain);
-        return increments;
+        var count = from.ListLength(9);
+        if (count == 0) return [];
+        var increments = new Counted[count];
+        for (var i = 0; i < count; i++) increments[i] = new Counted(from.Fixed64(), from.Signed(), isAgain);
+        return ImmutableCollectionsMarshal.AsImmutableArray(increments);
     }
 }

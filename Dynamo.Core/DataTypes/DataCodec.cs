@@ -46,7 +46,7 @@ internal static class DataCodec
                 break;
             case DataView.Flag(var isOn): to.Bool(isOn); break;
             case DataView.Map(var fields):
-                to.Count(fields.Count);
+                to.Count(fields.Length);
                 foreach (var (field, held) in fields)
                 {
                     to.Text(field.Name);
@@ -90,13 +90,13 @@ internal static class DataCodec
             case DataKind.Register: return new DataView.Register(from.Bool() ? from.Bytes() : (ReadOnlyMemory<byte>?)null);
             case DataKind.Flag: return new DataView.Flag(from.Bool());
             case DataKind.Map:
-                var fields = ImmutableSortedDictionary.CreateBuilder<Field, DataView>();
-                for (var left = from.ListLength(3); left > 0; left--)
+                var fields = ImmutableArray.CreateBuilder<(Field, DataView)>(from.ListLength(3));
+                while (fields.Count < fields.Capacity)
                 {
                     var field = new Field(from.Text(), FieldKind(ref from));
-                    fields[field] = ReadView(field.Kind, ref from);
+                    fields.Add((field, ReadView(field.Kind, ref from)));
                 }
-                return new DataView.Map(fields.ToImmutable());
+                return new DataView.Map(fields.MoveToImmutable());
             default: throw Unknown(kind);
         }
     }

@@ -40,7 +40,8 @@ internal abstract record DataView
         public override DataKind Kind => DataKind.Flag;
     }
 
-    public sealed record Map(ImmutableSortedDictionary<Field, DataView> Fields) : DataView
+    /// <param name="Fields">In their order.</param>
+    public sealed record Map(ImmutableArray<(Field Key, DataView Value)> Fields) : DataView
     {
         public override DataKind Kind => DataKind.Map;
 

@@ -136,7 +136,7 @@ internal static class Samples
                 Data =
                 [
                     new DataView.Counter(-300), new DataView.Set([ByteString.Of("a"), ByteString.Of("b")]), new DataView.Register(Bytes("Ada")), new DataView.Register(null),
-                    new DataView.Flag(true), new DataView.Map(ImmutableSortedDictionary<Field, DataView>.Empty.Add(new Field("visits", DataKind.Counter), new DataView.Counter(1))),
+                    new DataView.Flag(true), new DataView.Map([(new Field("visits", DataKind.Counter), new DataView.Counter(1))]),
                 ],
             },
         ], 5),

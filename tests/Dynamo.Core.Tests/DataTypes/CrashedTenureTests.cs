@@ -171,7 +171,7 @@ public sealed class CrashedTenureTests
 
     private static long Total(VersionSet set) => TypedSiblings.Of(set, 0).Values.Single().View switch
     {
-        DataView.Map(var fields) => ((DataView.Counter)fields[Count]).Value,
+        DataView.Map(var fields) => ((DataView.Counter)fields.Single(field => field.Key == Count).Value).Value,
         var view => ((DataView.Counter)view).Value,
     };
 

@@ -53,13 +53,13 @@ internal sealed class DataReplicas
         _known[to] |= _known[from];
     }
 
-    public long Counter(int replica) => View(replica).Fields.GetValueOrDefault(Clicks) is DataView.Counter(var value) ? value : 0;
+    public long Counter(int replica) => View(replica).GetValueOrDefault(Clicks) is DataView.Counter(var value) ? value : 0;
 
-    public IEnumerable<string> Elements(int replica) => View(replica).Fields.GetValueOrDefault(Tags) is DataView.Set(var elements) ? elements.Select(e => e.ToString()) : [];
+    public IEnumerable<string> Elements(int replica) => View(replica).GetValueOrDefault(Tags) is DataView.Set(var elements) ? elements.Select(e => e.ToString()) : [];
 
-    public string? Register(int replica) => View(replica).Fields.GetValueOrDefault(Name) is DataView.Register({ } value) ? System.Text.Encoding.UTF8.GetString(value.Span) : null;
+    public string? Register(int replica) => View(replica).GetValueOrDefault(Name) is DataView.Register({ } value) ? System.Text.Encoding.UTF8.GetString(value.Span) : null;
 
-    public bool Flag(int replica) => View(replica).Fields.GetValueOrDefault(Open) is DataView.Flag(true);
+    public bool Flag(int replica) => View(replica).GetValueOrDefault(Open) is DataView.Flag(true);
 
     /// <summary>The sum of all increments known, each write once. Only right while the field is never removed.</summary>
     public long CounterOfOracle(int replica) =>
@@ -86,7 +86,7 @@ internal sealed class DataReplicas
 
     private IEnumerable<Update> Known(int replica) => _history.Where(update => !(_known[replica] & update.Bit).IsZero);
 
-    private DataView.Map View(int replica) => (DataView.Map)_values[replica].View;
+    private Dictionary<Field, DataView> View(int replica) => ((DataView.Map)_values[replica].View).Fields.ToDictionary();
 
     private static IEnumerable<string> Adds(Update update) => update.Operation is DataOperation.Change(var adds, _) ? adds.Select(e => e.ToString()) : [];
 
