@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
@@ -20,22 +21,31 @@ internal sealed class BrowseRoutes(NodeAccess node)
     private const int MaxTextBytes = 16 << 10;
     private const int MaxBinaryBytes = 512;
 
+    // Names are in the query, because a browser cannot put ".." or a zero byte in a path.
+    private static readonly ImmutableArray<RouteParameter> KeyParameters =
+    [
+        new("bucket", ParameterPlace.Query, typeof(string), "The bucket. Default: default."),
+        new("key", ParameterPlace.Query, typeof(string), "The key's bytes, percent-encoded. Required."),
+        Names.Sort,
+    ];
+
+    private static readonly string[] KeyParameterNames = RequestOptions.NamesOf(KeyParameters);
+
     public IEnumerable<Route> All =>
     [
         new("GET", "/admin/buckets", "getBucketSizes", "admin", "Buckets with their sizes and options", BucketsAsync)
         {
             Answers = [new(200, "Sorted by name.", typeof(BucketSizesDocument), MediaTypes.Json), .. Failures.Request],
         },
-        // Names are in the query, because a browser cannot put ".." or a zero byte in a path.
         new("GET", "/admin/preview", "previewKey", "admin", "The start of each of a key's values", PreviewAsync)
         {
-            Parameters =
-            [
-                new("bucket", ParameterPlace.Query, typeof(string), "The bucket. Default: default."),
-                new("key", ParameterPlace.Query, typeof(string), "The key's bytes, percent-encoded. Required."),
-                Names.Sort,
-            ],
+            Parameters = KeyParameters,
             Answers = [new(200, "One per sibling.", typeof(PreviewDocument), MediaTypes.Json), .. Failures.Request],
+        },
+        new("GET", "/admin/explain", "explainAnyKey", "admin", "Explains a key that a path cannot name", ExplainAsync)
+        {
+            Parameters = KeyParameters,
+            Answers = [new(200, "The key's replicas.", typeof(ExplanationDocument), MediaTypes.Json), .. Failures.Request],
         },
     ];
 
@@ -53,11 +63,17 @@ internal sealed class BrowseRoutes(NodeAccess node)
         await Answer.JsonAsync(http, new([.. buckets], [.. silent]), HttpJson.Plain.BucketSizesDocument);
     }
 
+    private async Task ExplainAsync(HttpContext http)
+    {
+        var key = KeyOf(new QueryText(http.Request, KeyParameterNames));
+        var explanation = await node.Admin.ExplainAsync(node.Self, key, node.Timeout, http.RequestAborted);
+        await Answer.JsonAsync(http, ExplanationDocument.Of(explanation), HttpJson.Plain.ExplanationDocument);
+    }
+
     private async Task PreviewAsync(HttpContext http)
     {
-        var query = new QueryText(http.Request, "bucket", "key", "sort");
-        var key = new DynamoKey(query.Bytes("key"), query.Text("bucket") ?? "default") { Sort = query.SortKey("sort") };
-        var read = await node.Reads.GetAsync(http, key, RequestSettings.Fresh(new() { Party = query.Party }));
+        var query = new QueryText(http.Request, KeyParameterNames);
+        var read = await node.Reads.GetAsync(http, KeyOf(query), RequestSettings.Fresh(new() { Party = query.Party }));
         if (!read.IsDone)
         {
             await Answer.ProblemAsync(http, read.Problem);
@@ -68,6 +84,9 @@ internal sealed class BrowseRoutes(NodeAccess node)
         http.Response.Headers.CacheControl = "no-store";
         await Answer.JsonAsync(http, new([.. values]), HttpJson.Plain.PreviewDocument);
     }
+
+    private static DynamoKey KeyOf(QueryText query) =>
+        new(query.Bytes("key"), query.Text("bucket") ?? "default") { Sort = query.SortKey("sort") };
 
     private static ValuePreview Preview(ReadOnlyMemory<byte> value, ValueMetadata metadata)
     {

@@ -46,6 +46,7 @@ public sealed class AccessTests : IAsyncLifetime
     [InlineData("Bearer app", "/ADMIN/status", 403)]
     [InlineData("Bearer app", "/", 403)]
     [InlineData("", "/admin/preview?key=k", 401)]
+    [InlineData("Bearer app", "/admin/explain?key=k", 403)]
     [InlineData("Bearer app", "/admin/buckets", 403)]
     [InlineData("Bearer ops", "/admin/buckets", 200)]
     [InlineData("Bearer ops", "/admin/status", 200)]

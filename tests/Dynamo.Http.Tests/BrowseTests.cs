@@ -41,4 +41,12 @@ public sealed class BrowseTests(HttpNode node) : IClassFixture<HttpNode>
         Assert.Equal(0, (await node.GetAsync("/admin/preview?key=%00")).Json.GetProperty("values").GetArrayLength());
         HttpNode.AssertProblem(await node.GetAsync("/admin/preview"), 400, "the key is empty");
     }
+
+    [Fact]
+    public async Task A_key_with_a_zero_byte_is_explained_and_an_empty_one_is_refused()
+    {
+        var explained = await node.GetAsync("/admin/explain?bucket=b&key=%FF%00%FE&sort=s");
+        Assert.Equal("b/0xff00fe[s]", explained.Json.GetProperty("key").GetString());
+        HttpNode.AssertProblem(await node.GetAsync("/admin/explain"), 400, "the key is empty");
+    }
 }
