@@ -3,13 +3,13 @@ using Microsoft.Playwright;
 
 namespace Dynamo.Page.Tests;
 
-/// <summary>A test with the machine's own Chromium; without one it is skipped.</summary>
+/// <summary>A test with the machine's own browser; without one it is skipped.</summary>
 public sealed class BrowserFactAttribute : FactAttribute
 {
     public BrowserFactAttribute() => Skip = Browser.Path is null ? $"there is no chromium on PATH, and {Browser.Setting} names none" : null;
 }
 
-/// <summary>The machine's own Chromium, which talks to loopback addresses only. Nothing is ever downloaded.</summary>
+/// <summary>The machine's own Chromium or Firefox, which talks to loopback addresses only. Nothing is ever downloaded.</summary>
 public sealed class Browser : IAsyncDisposable
 {
     public const string Setting = "DYNAMO_CHROMIUM";
@@ -27,16 +27,35 @@ public sealed class Browser : IAsyncDisposable
 
     private Browser(IPlaywright playwright, IBrowser browser) => (_playwright, _browser) = (playwright, browser);
 
-    public static string? Path { get; } = Environment.GetEnvironmentVariable(Setting) is { Length: > 0 } given ? given : Installed.Find("chromium", "chromium-browser", "google-chrome");
+    public static string? Path { get; } =
+        Firefox ?? Variable(Setting) ?? Installed.Find("chromium", "chromium-browser", "google-chrome");
+
+    /// <summary>The path of a Firefox to use in place of Chromium, or null.</summary>
+    private static string? Firefox => Variable("DYNAMO_FIREFOX");
 
     public static async Task<Browser> StartAsync()
     {
         Assertions.SetDefaultExpectTimeout(LimitMs);
         var playwright = await Playwright.CreateAsync();
+        return new Browser(playwright, await (Firefox is null ? LaunchChromiumAsync(playwright) : LaunchFirefoxAsync(playwright)));
+    }
+
+    private static Task<IBrowser> LaunchChromiumAsync(IPlaywright playwright)
+    {
         // Chromium's sandbox does not work for root.
         string[] arguments = Environment.IsPrivilegedProcess ? [.. Quiet, "--no-sandbox"] : Quiet;
-        return new Browser(playwright, await playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions { ExecutablePath = Path, Args = arguments }));
+        return playwright.Chromium.LaunchAsync(new() { ExecutablePath = Path, Args = arguments });
     }
+
+    private static Task<IBrowser> LaunchFirefoxAsync(IPlaywright playwright) => playwright.Firefox.LaunchAsync(new()
+    {
+        ExecutablePath = Path,
+        // This channel drives a stock Firefox by WebDriver BiDi. The default one needs Playwright's patched build.
+        Channel = "moz-firefox",
+        FirefoxUserPrefs = new Dictionary<string, object> { ["network.dns.disabled"] = true, ["network.proxy.type"] = 0 },
+    });
+
+    private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
     /// <summary>Opens a page; an error in its script, and a request that its content policy refuses, fail the test when <paramref name="errors"/> is looked at.</summary>
     public async Task<IPage> OpenAsync(string address, List<string> errors, ColorScheme scheme = ColorScheme.Light, int width = 1280)
