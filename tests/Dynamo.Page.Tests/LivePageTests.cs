@@ -44,14 +44,14 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
     public async Task The_table_of_buckets_says_how_old_its_counts_are()
     {
         var page = await OpenAsync();
-        var age = page.Locator("#buckets-age");
+        var age = page.Locator("#buckets");
         await Expect(age).ToContainTextAsync(" s ago");
 
         await page.Clock.SetFixedTimeAsync(DateTime.UtcNow.AddHours(5));
-        await Expect(age).ToContainTextAsync("Counted 5 h ago");
+        await Expect(age).ToContainTextAsync("Loaded 5 h ago");
 
-        await page.Locator("#reload").ClickAsync();
-        await Expect(age).ToContainTextAsync("Counted 0 s ago");
+        await age.GetByText("Refresh").ClickAsync();
+        await Expect(age).ToContainTextAsync("Loaded 0 s ago");
         Assert.Empty(_errors);
     }
 
@@ -232,7 +232,7 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
         await row.GetByText(bucket).PressAsync("Enter");
         await Expect(page.Locator("#keys li")).ToHaveCountAsync(100);
         await page.GetByText("Next page").PressAsync("Enter");
-        await Expect(page.Locator("#keys h3")).ToHaveTextAsync("3 keys on this page, in hash order");
+        await Expect(page.Locator("#keys h3")).ToHaveTextAsync("3 keys on page 2, in hash order");
 
         await page.GetByLabel("Prefix").FillAsync("x+");
         await page.Keyboard.PressAsync("Enter");
@@ -292,7 +292,7 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
         await Expect(value).ToHaveTextAsync("order 18");
         await QueryAsync("to", "0");
         await Expect(page.Locator("#keys .failed")).ToContainTextAsync("the lower bound is above the upper bound");
-        await page.GetByLabel("Decode numbers and tuples").CheckAsync();
+        await page.Locator("#query").GetByLabel("Decode numbers and tuples").CheckAsync();
         foreach (var field in (string[])["prefix", "from", "to"]) await page.Locator($"#query [name={field}]").FillAsync("");
         await QueryAsync("collection", "n");
         await Expect(rows).ToHaveTextAsync(["-12.5 · new york\\u202e · 100"]);
@@ -317,6 +317,19 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
         await Expect(page.Locator("#dial [data-node=n1]").First).ToHaveCSSAsync("opacity", "1");
         await page.Locator("#plots").PressAsync("ArrowLeft");
         await Expect(page.Locator("#plots .moment")).ToHaveCountAsync(3);
+        Assert.Empty(_errors);
+    }
+
+    [BrowserFact]
+    public async Task The_charts_are_live_again_when_the_focus_leaves_them()
+    {
+        var page = await OpenAsync();
+        await page.Locator("#plots").PressAsync("ArrowLeft");
+        await Expect(page.Locator("#plots .moment")).ToHaveCountAsync(3);
+
+        await page.Keyboard.PressAsync("Tab");
+
+        await Expect(page.Locator("#plots .moment")).ToHaveCountAsync(0);
         Assert.Empty(_errors);
     }
 

@@ -36,7 +36,7 @@ public sealed class PictureTests : IAsyncLifetime
         await client.PutAsync("cart:1", "pear"u8.ToArray(), DynamoContext.None);
         var asking = await _cluster.Browser.OpenAsync(_cluster.PageOf("n3"), _errors);
         await asking.Locator("[name=key]").FillAsync("cart:1");
-        await asking.Locator("#explain button").ClickAsync();
+        await asking.Locator("#question button").ClickAsync();
         await Expect(asking.Locator("#answer table")).ToBeVisibleAsync();
         await SaveAsync(asking, await asking.Locator("#explain").ScreenshotAsync(), "live-page-key");
 

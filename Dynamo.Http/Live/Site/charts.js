@@ -2,7 +2,7 @@
 
 import { el, svg } from './dom.js';
 import { hue } from './nodes.js';
-import { count, ms } from './words.js';
+import { count, duration, ms } from './words.js';
 
 const [GapMs, height, foot] = [4000, 132, 18];
 
@@ -28,6 +28,8 @@ export function charts(points, names, width, moment) {
     const [end, time] = [points.at(-1)?.at ?? 0, windowOf(points)];
     const x = point => width - (width - gutter) * (end - point.at) / time;
     const { lines, ticks, y } = scale(points, series);
+    const age = Date.now() - end;
+    const [first, last] = age > GapMs ? ['earlier', `${duration(age)} ago`] : ['ago', 'now'];
     const at = points[moment ?? points.length - 1];
     return el('figure', { 'data-key': title },
       el('figcaption', {}, title),
@@ -36,7 +38,8 @@ export function charts(points, names, width, moment) {
         series.map((one, i) => svg('path', { class: `${lines[i].area ? 'area' : 'line'} ${one.style ?? ''}`, hue: one.hue, 'data-node': one.node, d: lines[i].path(x, y) })),
         moment === null || !at ? null : svg('path', { class: 'moment', d: `M${x(at)} 0V${height}` }),
         ticks.map(tick => svg('text', { x: gutter - 6, y: y(tick) + 4, 'text-anchor': 'end' }, text(tick))),
-        svg('text', { x: gutter, y: height + 14 }, `${time / 60_000} min ago`), svg('text', { x: width, y: height + 14, 'text-anchor': 'end' }, 'now')),
+        svg('text', { x: gutter, y: height + 14 }, `${time / 60_000} min ${first}`),
+        svg('text', { x: width, y: height + 14, 'text-anchor': 'end' }, last)),
       el('ul', { class: 'values' }, series.map(one => el('li', { 'data-node': one.node, hue: one.hue, class: one.style ?? 'node' }, one.name, ' ', el('b', {}, at && one.of(at) !== undefined ? text(one.of(at)) : '–')))));
   }
 }

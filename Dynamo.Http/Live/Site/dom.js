@@ -9,6 +9,15 @@ export const el = (name, attributes = {}, ...children) => fill(document.createEl
 
 export const svg = (name, attributes = {}, ...children) => fill(document.createElementNS(SVG, name), attributes, children);
 
+export const note = (...children) => el('p', { class: 'calm' }, ...children);
+
+/** A button that looks like a link. Do not pass it to update, which keeps the old element and its listener. */
+export function link(text, clicked) {
+  const button = el('button', { type: 'button', class: 'link' }, text);
+  button.addEventListener('click', clicked);
+  return button;
+}
+
 function fill(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
     if (name === 'hue') element.style.setProperty('--hue', value);

@@ -1,53 +1,69 @@
 // Where a key lives, what each replica holds, and why a get answers what it does.
 
-import { el, table, update } from './dom.js';
-import { getJson } from './request.js';
+import { byId, el, link, note, table } from './dom.js';
+import { fullName, sortText } from './decoding.js';
+import { escaped, keyText, unescaped } from './key-text.js';
 import { nodeName } from './node-table.js';
-import { duration, list, plural } from './words.js';
+import { panel } from './panel.js';
+import { getJson } from './request.js';
+import { ago } from './ticking.js';
+import { list, plural } from './words.js';
 
 const MaxShown = 200;
+const form = byId('question');
+const answer = panel(byId('answer'));
 
-/** @param found Told the key's partition, or null. */
-export function explainOn(form, answer, found) {
-  let asked = 0;
-  form.addEventListener('submit', async event => {
+/**
+ * @param found Told the key's partition, or null.
+ * @param showValues Takes a bucket and a name, and opens them in the data browser.
+ */
+export function explainOn(found, showValues) {
+  form.addEventListener('submit', event => {
     event.preventDefault();
-    const { bucket, key, sort } = Object.fromEntries(new FormData(form));
-    const turn = ++asked;
-    // The answer to another key must not stand below this one: a silent replica costs seconds.
-    update(answer, el('p', { class: 'calm' }, 'Querying replicas…'));
-    found(null);
-    const { said, partition } = await ask(bucket, key, sort);
-    if (turn !== asked) return;
-    update(answer, said);
-    found(partition);
+    const fields = Object.fromEntries(new FormData(form));
+    const bucket = unescaped(fields.bucket);
+    const name = { key: keyText.parse(fields.key), sort: fields.sort ? sortText().parse(fields.sort) : undefined };
+    answer.open(async signal => {
+      found(null);
+      const explanation = await getJson('admin/explain', { bucket, ...name }, signal);
+      found(explanation.partition);
+      return explained(fullName(bucket, name), explanation);
+    }, link('Show its values', () => showValues(bucket, name)));
   });
 }
 
-async function ask(bucket, key, sort) {
-  const failed = text => ({ said: [el('p', { class: 'failed' }, text)], partition: null });
-  // A browser takes them for folders, also when they are encoded.
-  if ([bucket, key].some(name => name === '.' || name === '..')) return failed('A browser cannot ask for a name that is "." or "..": use dynamo explain.');
-  try {
-    const query = sort ? `?${new URLSearchParams({ sort })}` : '';
-    const document = await getJson(`admin/explain/${encodeURIComponent(bucket)}/${encodeURIComponent(key)}${query}`);
-    return { said: explained(document), partition: document.partition };
-  } catch (error) {
-    return failed(error.message);
-  }
+/** Enters a key into the form, and submits it. */
+export function explain(bucket, { key, sort }) {
+  form.elements.bucket.value = escaped(bucket);
+  form.elements.key.value = keyText.show(key);
+  form.elements.sort.value = sort === undefined ? '' : sortText().show(sort);
+  answer.focus();
+  form.requestSubmit();
 }
 
-const explained = ({ key, partition, token, n, r, replicas, words }) => [
+const explained = (name, { partition, token, n, r, replicas, words }) => [
   el('ul', { class: 'words' }, words.map(sentence => el('li', {}, sentence))),
-  el('p', { class: 'calm' }, `${key.length > MaxShown ? `${key.slice(0, MaxShown)}…` : key} is in partition ${partition} (token ${token}), on ${plural(n, 'node')}; a get needs ${r}.`),
+  note(`${shortened(name)} is in partition ${partition} (token ${token}), on ${plural(n, 'node')}; a get needs ${r}.`),
   el('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': 'Replicas' },
-    table('Replicas of the key', ['Node', 'Role', 'Holds', 'Clock', 'Hints for', 'Last repair'], replicas.map(replica => [
-      nodeName(replica.node), replica.primary ? 'primary' : 'fallback', holds(replica), el('code', {}, replica.clock ?? ''), list(replica.hintsFor ?? []),
-      replica.lastRepairMs === undefined ? '' : `${replica.lastRepair}, ${duration(replica.lastRepairMs)} ago`,
-    ]))),
+    table('Replicas of the key', ['Node', 'Role', 'Holds', 'Clock', 'Last repair'], replicas.map(replicaRow))),
 ];
 
-function holds({ answers, siblings, tombstones }) {
+const shortened = name => name.length > MaxShown ? `${name.slice(0, MaxShown)}…` : name;
+
+const replicaRow = replica => [
+  nodeName(replica.node),
+  replica.primary ? 'primary' : 'fallback',
+  holds(replica),
+  el('code', {}, replica.clock ?? ''),
+  replica.lastRepairMs === undefined ? '' : [`${replica.lastRepair}, `, ago(Date.now() - replica.lastRepairMs)],
+];
+
+function holds({ answers, siblings, tombstones, hintsFor }) {
   if (!answers) return 'unreachable';
-  return siblings + tombstones === 0 ? 'nothing' : list([siblings && plural(siblings, 'value'), tombstones && plural(tombstones, 'tombstone')].filter(Boolean));
+  const held = [
+    siblings > 0 && plural(siblings, 'value'),
+    tombstones > 0 && plural(tombstones, 'tombstone'),
+    ...hintsFor.map(owner => `a hint for ${owner}`),
+  ];
+  return list(held.filter(Boolean)) || 'nothing';
 }

@@ -47,6 +47,7 @@ export function chooseMoments(plots, show) {
     go(points.reduce((best, point, i) => Math.abs(point.at - at) < Math.abs(points[best].at - at) ? i : best, 0));
   });
   plots.addEventListener('pointerleave', () => go(null));
+  plots.addEventListener('blur', () => go(null));
   plots.addEventListener('keydown', e => {
     const step = { ArrowLeft: -1, ArrowRight: 1 }[e.key];
     if (!step || points.length === 0) return;

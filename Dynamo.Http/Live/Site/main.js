@@ -8,20 +8,34 @@ import { antiEntropy, hints, indexes, transfers } from './work.js';
 import { hue, stateOf } from './nodes.js';
 import { hub } from './hub.js';
 import { judge } from './verdict.js';
-import { count, ms } from './words.js';
+import { count, duration, ms } from './words.js';
 import { listen } from './stream.js';
 import { nodeTable } from './node-table.js';
 import { service } from './service.js';
 import { sitesTable } from './sites.js';
+import { showValues, values } from './values.js';
 import { watchTop } from './top.js';
 
 let [live, ring, explained] = [null, null, null];
 
+// The time of the last event while the serving node is unreachable, and otherwise null.
+let silentSince = null;
+
 function show() {
-  const { status } = live;
+  if (silentSince !== null) showSilence();
+  else if (live) showVerdict();
+  if (live) showCluster();
+}
+
+function showVerdict() {
   const { level, headline, sentences } = judge(live, ring);
   say(level, headline, level === 'bad' ? service(live, ring) : '', sentences);
-  document.title = `${level === 'bad' || level === 'warn' ? '⚠ ' : ''}${headline} – ${status.cluster}`;
+  document.title = `${level === 'bad' || level === 'warn' ? '⚠ ' : ''}${headline} – ${live.status.cluster}`;
+  byId('elsewhere').hidden = true;
+}
+
+function showCluster() {
+  const { status } = live;
   update(byId('cluster'), status.cluster);
   update(byId('served'), `served by ${live.node}`);
   update(byId('figures'), figures(live).map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
@@ -50,7 +64,6 @@ function say(level, headline, served, sentences) {
   update(byId('headline'), headline);
   update(byId('service'), served);
   update(byId('troubles'), sentences.map(sentence => el('li', {}, sentence)));
-  byId('elsewhere').hidden = true;
 }
 
 function coming() {
@@ -78,6 +91,7 @@ const showHub = () => ring && update(byId('hub'), hub(live, ring, chosen()));
 async function heard(news) {
   const isSame = ring && ring.epoch === news.status.epoch && ring.moving === news.status.moving;
   live = news;
+  silentSince = null;
   remember(live);
   show();
   if (isSame) return;
@@ -88,9 +102,13 @@ async function heard(news) {
 }
 
 function silent(since) {
-  const seconds = Math.round((Date.now() - since) / 1000);
+  silentSince = since;
+  show();
+}
+
+function showSilence() {
   say('lost', `${live ? `${live.node}, which serves this page,` : 'The node'} is unreachable`,
-    'This page cannot tell whether other nodes still serve requests.', [`Reconnecting. This data is ${seconds} s old.`]);
+    'This page cannot tell whether other nodes still serve requests.', [`Reconnecting. This data is ${duration(Date.now() - silentSince)} old.`]);
   document.title = '⚠ disconnected';
   const others = (live?.status.nodes ?? []).filter(node => node.node !== live.node && node.report?.http);
   if (others.length === 0) return;
@@ -98,15 +116,22 @@ function silent(since) {
   update(byId('elsewhere'), 'Open this page on another node: ', others.flatMap((node, i) => [i ? ', ' : '', el('a', { href: node.report.http }, node.node)]));
 }
 
-onChosen(showHub);
-chooseMoments(byId('plots'), () => showHistory(byId('plots'), byId('history')));
-explainOn(byId('question'), byId('answer'), partition => {
+function pointAt(partition) {
   explained = partition;
   showRing();
   mark();
-});
-for (const details of document.querySelectorAll('details')) details.addEventListener('toggle', () => live && show());
-new ResizeObserver(() => live && show()).observe(byId('plots'));
+}
+
+function goToValues(bucket, name) {
+  values.focus();
+  showValues(bucket, name);
+}
+
+onChosen(showHub);
+chooseMoments(byId('plots'), () => showHistory(byId('plots'), byId('history')));
+explainOn(pointAt, goToValues);
+for (const details of document.querySelectorAll('details')) details.addEventListener('toggle', show);
+new ResizeObserver(show).observe(byId('plots'));
 listen(heard, silent);
 browse();
 watchTop();

@@ -1,8 +1,17 @@
-/** Fetches JSON from this node. Throws an Error whose message can be shown to the user. */
-export async function getJson(path, signal) {
-  const response = await fetch(path, { signal, cache: 'no-store' }).catch(() => null);
+import { percentEncoded } from './key-text.js';
+
+/**
+ * Fetches JSON from this node, and adds the response's stale mark as mayBeStale.
+ * Throws an Error whose message can be shown to the user.
+ * @param parameters Of the query; they may be binary keys. Undefined ones are left out.
+ */
+export async function getJson(path, parameters = {}, signal = undefined) {
+  const query = Object.entries(parameters)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${name}=${percentEncoded(value)}`);
+  const response = await fetch(`${path}?${query.join('&')}`, { signal, cache: 'no-store' }).catch(() => null);
   if (!response) throw new Error('The node that serves this page is unreachable.');
   const body = await response.json().catch(() => null);
   if (!response.ok || !body) throw new Error(body?.detail ?? `The request failed (HTTP ${response.status}).`);
-  return body;
+  return { ...body, mayBeStale: response.headers.has('X-Dynamo-Stale') };
 }

@@ -1,7 +1,7 @@
 // The busiest and largest keys. Each refresh asks all members, so it runs only while the lists are open and visible.
 import { byId, el, table, update } from './dom.js';
 import { getJson } from './request.js';
-import { visible } from './data.js';
+import { escaped } from './key-text.js';
 import { bytes, count, list } from './words.js';
 
 const RefreshMs = 5000;
@@ -32,7 +32,7 @@ async function refresh() {
 
 const tables = top => [
   lists.filter(([field]) => top[field].length > 0).map(([field, caption, subject, unit, format]) =>
-    table(caption, [subject, { number: unit }], top[field].map(row => [visible(nameOf(row)), { number: format(row.value) }]))),
+    table(caption, [subject, { number: unit }], top[field].map(row => [escaped(nameOf(row)), { number: format(row.value) }]))),
   top.requests.length === 0 ? el('p', { class: 'calm' }, 'No key was read or written in the last minute.') : null,
   top.silent.length > 0 ? el('p', { class: 'calm' }, `Not counted: no response from ${list(top.silent)}.`) : null,
 ];

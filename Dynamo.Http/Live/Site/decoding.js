@@ -1,0 +1,23 @@
+// Whether sort keys are shown and entered as numbers and tuples. Each form with a sort key has a box for this one setting.
+
+import { decodedText, escaped, keyText } from './key-text.js';
+
+const boxes = [...document.querySelectorAll('input.decode')];
+
+export const isDecoding = () => boxes[0].checked;
+
+export const sortText = () => isDecoding() ? decodedText : keyText;
+
+export function fullName(bucket, { key, sort }) {
+  const name = `${escaped(bucket)}/${keyText.show(key)}`;
+  return sort === undefined ? name : `${name} › ${sortText().show(sort)}`;
+}
+
+export function onDecodingChanged(changed) {
+  for (const box of boxes) {
+    box.addEventListener('change', () => {
+      for (const other of boxes) other.checked = box.checked;
+      changed();
+    });
+  }
+}
