@@ -22,7 +22,7 @@ internal static class RivalsCommand
         var garageKeys = BenchOptions.Number("--garage-keys", "Max keys for Garage.", MaxKeys, 1000, MaxKeys);
         var valueBytes = BenchOptions.Number("--value-bytes", "Bytes of a value.", 100, 16, 1 << 16);
         var rounds = BenchOptions.Number("--rounds", "Turns of 2 s in each phase.", 5, 1, 100);
-        var warmUp = BenchOptions.Number("--warm-up", "Seconds of load on the product before any row.", 32, 0, 3600);
+        var warmUp = BenchOptions.Number("--warm-up", "Seconds of load on the product before all rows, and before each feature.", 32, 0, 3600);
         var memory = BenchOptions.Number("--memory", "MiB per node of the product and PostgreSQL.", 512, 128, 1 << 20);
         var folders = BenchOptions.Builds();
         var svg = new Option<string?>("--svg") { Description = "Also draw the rates into this file." };
@@ -40,6 +40,7 @@ internal static class RivalsCommand
             var data = new DataSet(parsed.GetValue(keys), parsed.GetValue(valueBytes));
             var garageData = data with { Keys = Math.Min(data.Keys, parsed.GetValue(garageKeys)) };
             await PrintConditionsAsync(names, data);
+            var warmUpTime = TimeSpan.FromSeconds(parsed.GetValue(warmUp));
             var contenders = new List<Contender>();
             try
             {
@@ -49,9 +50,9 @@ internal static class RivalsCommand
                     await Console.Error.WriteLineAsync($"{name}: starting, loading and warming up");
                     var own = Rival.Find(name) is Garage ? garageData : data;
                     contenders.Add(await Contender.StartAsync(name, build, own, cancellation));
-                    await PrepareAsync(contenders[^1], TimeSpan.FromSeconds(parsed.GetValue(warmUp)));
+                    await PrepareAsync(contenders[^1], warmUpTime);
                 }
-                var bars = await new RivalsTable(contenders, parsed.GetValue(rounds)).RunAsync([.. chosenRows]);
+                var bars = await new RivalsTable(contenders, parsed.GetValue(rounds), warmUpTime).RunAsync([.. chosenRows]);
                 if (chart is null) return;
                 await File.WriteAllTextAsync(chart, RivalsChart.Of(bars, CaptionOf(contenders, data)), cancellation);
             }

@@ -4,7 +4,8 @@ using Dynamo.Bench.Large;
 namespace Dynamo.Bench.Rivals;
 
 /// <summary>Measures loaded systems in turns, and prints the rows of `rivals`.</summary>
-internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int rounds)
+/// <param name="warmUp">Of the product, before each feature.</param>
+internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int rounds, TimeSpan warmUp)
 {
     private static readonly TimeSpan LoneTurn = TimeSpan.FromSeconds(1);
 
@@ -57,16 +58,16 @@ internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int round
                 requests[system] = request;
         });
         var turns = new Turns([.. requests.Keys]);
-        // The warm-up.
-        await turns.TakeAsync([0, 1], (system, _) => RunTurnAsync(system));
-        var phases = await turns.RepeatAsync(RunTurnAsync, rounds);
+        // Each feature has code of its own to compile.
+        await turns.EachAsync(system => RunAsync(system, system.IsProduct ? warmUp : Turns.Turn));
+        var phases = await turns.RepeatAsync(system => RunAsync(system, Turns.Turn), rounds);
         _turns.Row(row.Title, system => $"{phases.GetValueOrDefault(system)}");
 
-        async Task<Throughput> RunTurnAsync(LoadedSystem system)
+        async Task<Throughput> RunAsync(LoadedSystem system, TimeSpan time)
         {
             var usual = system.InFlight;
             system.InFlight = row.InFlight;
-            var done = await system.RunOnNumbersAsync(Task.Delay(Turns.Turn), FeatureRow.Keys, requests[system]);
+            var done = await system.RunOnNumbersAsync(Task.Delay(time), FeatureRow.Keys, requests[system]);
             system.InFlight = usual;
             return done;
         }
