@@ -1,3 +1,4 @@
+using Dynamo.Cli.Shared;
 using Dynamo.Client;
 
 namespace Dynamo.Cli.Bulk;
@@ -19,6 +20,7 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
     public MissingPartitions Missing { get; } = new(() => dynamo.Ring);
 
     /// <param name="bucket">Null: all buckets.</param>
+    /// <exception cref="UsageException">An export of all buckets has met a key of a linearizable one.</exception>
     public async Task RunAsync(string? bucket, ReadOnlyMemory<byte> prefix, RecordWriter writer)
     {
         var window = new RequestWindow<(KeyRecord? Record, bool IsLate)>(dynamo.Clock, _concurrency, read =>
@@ -32,6 +34,7 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
         {
             foreach (var key in page.Keys)
             {
+                if (bucket is null) RequireOrdinary(key.Bucket);
                 window.MaxCount = _concurrency;
                 await window.AddAsync(TimedReadAsync(key), _expectedBytes);
             }
@@ -48,6 +51,15 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
                 if (await ReadAsync(item) is not null) return true;
         }
         return false;
+    }
+
+    // An export has no bucket options, so its import cannot tell which buckets must have a single winner.
+    private void RequireOrdinary(string bucket)
+    {
+        if (!dynamo.IsLinearizable(bucket)) return;
+        throw new UsageException(
+            $"bucket {bucket} is linearizable, and an import would make it an ordinary one: "
+            + "export each bucket with --bucket, or copy all with 'dynamo admin backup' and 'restore'");
     }
 
     private async IAsyncEnumerable<ListPage> PagesAsync(string? bucket, ReadOnlyMemory<byte> prefix)
@@ -76,7 +88,8 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
                 buckets.Add(name);
                 if (buckets.Count > MaxListings) return [null];
             }
-            return [.. buckets];
+            // A linearizable bucket may end the export, which should happen before it has written anything.
+            return [.. buckets.OrderByDescending(dynamo.IsLinearizable)];
         }
         catch (DynamoQuorumException)
         {
