@@ -82,7 +82,7 @@ public static class RingChangeWords
 public sealed record StagedInfo(NodeId Node, RingChange Change, NodeId? By);
 
 /// <summary>A bucket's options.</summary>
-/// <param name="Version">How many times the options were set; 0: never, so they are the defaults.</param>
+/// <param name="Version">Grows with each change of the options; 0: they were never set, and are the defaults.</param>
 /// <param name="Options">The options.</param>
 public sealed record BucketInfo(long Version, BucketOptions Options);
 

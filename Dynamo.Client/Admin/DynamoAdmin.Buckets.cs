@@ -15,7 +15,7 @@ public sealed class ChangedBucket
         (Directory, Unreached) = (directory, unreached);
     }
 
-    /// <summary>The number of times that the options were set.</summary>
+    /// <summary>Grows with each change of the options; 0: they were never set.</summary>
     public long Version { get; }
 
     /// <summary>The options in force.</summary>

@@ -2,7 +2,7 @@ using Dynamo.Core.Buckets;
 
 namespace Dynamo.Core.Membership;
 
-/// <summary>A bucket's options with the number of times they were set. The higher number wins; of equal numbers, the greater options.</summary>
+/// <summary>A bucket's options with their version. The higher version wins; of equal versions, the greater options.</summary>
 internal sealed record BucketEntry(long Version, BucketOptions Options)
 {
     public static BucketEntry Later(BucketEntry a, BucketEntry b)

@@ -63,8 +63,7 @@ internal sealed record BucketPatch(string Bucket)
         refused ??= Protection.WhyNot(state, this, at.Defaults);
         refused ??= WhyNotHere(state, at);
         refused ??= LinearizableSwitch.WhyPinned(state, this, at);
-        if (refused is null && SetsFields)
-            (state, refused) = BucketChange.Set(state, at.Self, Bucket, Over(state.OptionsOf(Bucket, at.Defaults)), at.Site);
+        if (refused is null && SetsFields) (state, refused) = SetFields(state, at);
         if (refused is null && Sites is { } sites) (state, refused) = SetSites(state, at.Site, sites);
         foreach (var option in BucketOption.Registers)
             if (refused is null && this[option] is { } value) (state, refused) = option.Set(state, Bucket, value, at);
@@ -96,6 +95,13 @@ internal sealed record BucketPatch(string Bucket)
         string[] holders = [.. state.Links.PeersOf(at.Site).Where(peer => state.Links.Holds(peer, Bucket))];
         if (holders.Length == 0) return null;
         return $"bucket {Bucket} stays in {string.Join(", ", holders)}: set --ttl, --conflicts, --protected and --feed there";
+    }
+
+    private (ClusterState State, string? Refused) SetFields(ClusterState state, PatchContext at)
+    {
+        var before = state.OptionsOf(Bucket, at.Defaults);
+        var after = Over(before);
+        return BucketChange.Set(state, at.Self, Bucket, after, at.Site, changesTtl: after.TtlMs != before.TtlMs);
     }
 
     private (ClusterState State, string? Refused) SetSites(ClusterState state, string self, ImmutableArray<string> sites)
