@@ -38,6 +38,10 @@ internal sealed class PartStore
 
     private IReadOnlySet<string> IndexBuckets { get; init; } = ImmutableHashSet<string>.Empty;
 
+    /// <summary>When each part that the target had before this run was written, by hash.</summary>
+    private IReadOnlyDictionary<string, DateTimeOffset> WrittenAt { get; init; } =
+        ImmutableDictionary<string, DateTimeOffset>.Empty;
+
     /// <summary>A reused part must be locked until then. Null: the target does not lock new files.</summary>
     private DateTimeOffset? MinLockEnd { get; init; }
 
@@ -53,6 +57,7 @@ internal sealed class PartStore
         return new PartStore(target, files.Keys, last, trustsFiles)
         {
             IndexBuckets = indexBuckets ?? ImmutableHashSet<string>.Empty,
+            WrittenAt = files,
             // Half the retention period. No earlier part has all of it left, so more would soon mean only full backups.
             MinLockEnd = lockEnd - ((lockEnd - TimeProvider.System.GetUtcNow()) / 2),
         };
@@ -69,6 +74,7 @@ internal sealed class PartStore
             chains = chains.Prepend(new PartChain(new ManifestPart(partition, hash, records, bytes, sources)));
         foreach (var chain in chains.DistinctBy(chain => chain.Top.Hash))
         {
+            if (chain.Layers.Length > 1 && !AllowsDeltas(chain)) continue;
             if (!await AllAsync(chain, layer => IsIntactAsync(layer, cancellation))) continue;
             var live = LastCountOf(chain) ?? await TryCountAsync(chain, cancellation);
             if (live is not null) return chain.From(sources, live);
@@ -117,6 +123,10 @@ internal sealed class PartStore
         }
     }
 
+    private bool AllowsDeltas(PartChain chain) =>
+        WrittenAt.TryGetValue(chain.Layers[0].Hash, out var written)
+        && Layering.AllowsDeltas(chain.Top.Partition, TimeProvider.System.GetUtcNow() - written);
+
     /// <returns>Null: the previous backup has no count for this content.</returns>
     private long? LastCountOf(PartChain chain) =>
         _last[chain.Top.Partition].FirstOrDefault(last => last.Content.Hash == chain.Content.Hash)?.Top.LiveRecords;
@@ -143,6 +153,7 @@ internal sealed class PartStore
     private async Task<PartChain?> TrySaveDeltaAsync(
         PartChain last, ManifestPart whole, string wholeFile, CancellationToken cancellation)
     {
+        if (!AllowsDeltas(last)) return null;
         var beneath = new PartChain(last.Layers[..Layering.Kept(whole.Partition, [.. last.Layers.Select(layer => layer.Bytes)])]);
         if (!PaysOff(delta: 0) || !await AllAsync(beneath, layer => IsReusableAsync(layer, cancellation))) return null;
         return await _target.WithNewFileAsync<PartChain?>("a part", async file =>

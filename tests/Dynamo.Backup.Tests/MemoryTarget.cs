@@ -9,7 +9,9 @@ internal sealed class MemoryTarget : IBackupTarget
 {
     private ImmutableDictionary<(string Folder, string Name), Entry> _files =
         ImmutableDictionary<(string Folder, string Name), Entry>.Empty;
-    private long _seconds;
+
+    // Starts at the present, or every part would be too old for a delta.
+    private long _seconds = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
     /// <summary>The state of files that are written from now on.</summary>
     public StoredFile NewFiles { get; set; } = new();
