@@ -13,5 +13,5 @@ internal sealed class ApplicationHost(DynamoClient client, IndexDefinition index
         _log.LogWarning("Index {Index} cannot resume: {Reason}", index, reason);
 
     public override void CannotRead(DynamoKey key, string reason) =>
-        _log.LogWarning("Index {Index} leaves out {Key}: {Reason}", index, key, reason);
+        _log.LogWarning("Index {Index} cannot read {Key}: {Reason}", index, key, reason);
 }

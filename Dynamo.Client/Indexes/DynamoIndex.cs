@@ -43,6 +43,7 @@ public sealed class DynamoIndex<T>
     /// A bound is invalid, the entries or a record cannot be read, or the index stayed incomplete or behind for the
     /// client's timeout.
     /// </exception>
+    /// <exception cref="DynamoFormatException">The codec or the function throws for some record of the bucket.</exception>
     public IAsyncEnumerable<IndexMatch<T>> FindAsync(
         string term, Func<DynamoQuery, DynamoQuery>? select = null, CancellationToken cancellation = default)
     {
@@ -71,6 +72,10 @@ public sealed class DynamoIndex<T>
         {
             var mayBeStale = await _freshness.PrepareLookupAsync(catchUp, party: null, cancellation).ConfigureAwait(false);
             var (records, next) = await _reader.PageAsync(new(term, select), token, cancellation).ConfigureAwait(false);
+            // The page has shown that the index is complete, so every record has been tried.
+            var unreadable = await _reader.FindUnreadableAsync(cancellation).ConfigureAwait(false);
+            if (unreadable is not null && !AllowsStale) throw Refusal(unreadable);
+            mayBeStale |= unreadable is not null;
             var matches = records.Select(record => FunctionDefinition<T>.MatchOf(record).Marked(mayBeStale));
             return new([.. matches], next) { MayBeStale = mayBeStale };
         }
@@ -124,4 +129,9 @@ public sealed class DynamoIndex<T>
     /// <inheritdoc cref="SweepAsync" path="/exception"/>
     public Task DropAsync(CancellationToken cancellation = default) =>
         new IndexSweeper(_client, _definition, _host, cancellation).DropAsync();
+
+    private DynamoFormatException Refusal(IndexedRecord unreadable) => new(
+        $"the index {_definition} cannot read the record {unreadable.Change.Key}, which may match ({unreadable.Failure}): "
+        + "repair or delete the record, or set IndexOptions.AllowStale",
+        unreadable.Change.Result.Context);
 }

@@ -13,7 +13,7 @@ public static class DynamoIndexes
     /// <summary>Declares an index of a bucket's keys and items. The bucket needs a feed.</summary>
     /// <param name="bucket">A bucket of a <see cref="DynamoClient"/>, and not of a session or a mock.</param>
     /// <param name="name">Unique among the bucket's indexes: 1 to 64 characters.</param>
-    /// <param name="terms">The terms of a value. They must depend on the value alone. If it throws, the value is left out.</param>
+    /// <param name="terms">The terms of a value. They must depend on the value alone. If it throws, lookups fail.</param>
     /// <param name="options">The version, and the interval of sweeps.</param>
     /// <typeparam name="T">The type of the values.</typeparam>
     /// <exception cref="ArgumentException">An argument is out of its range.</exception>

@@ -11,7 +11,7 @@ internal sealed class FunctionDefinition<T>(
 {
     public override string HowToBuild => "an instance must call RunAsync or CatchUpAsync";
 
-    /// <summary>A record with entries was decoded already.</summary>
+    /// <summary>A record with the entry of a term was decoded already.</summary>
     public static IndexMatch<T> MatchOf(IndexedRecord record) => new(((Decoded)record).Typed);
 
     public override IndexedRecord Apply(IndexLayout layout, DynamoChange change)
@@ -30,7 +30,7 @@ internal sealed class FunctionDefinition<T>(
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            return new(change, [], IsCertain: false, e.Message);
+            return new(change, [layout.UnreadableEntryOf(change.Key)], IsCertain: false, e.Message);
         }
     }
 

@@ -24,6 +24,12 @@ internal sealed class IndexLayout(string site, string source, string name, strin
     /// <summary>Has a value for one interval after an instance has begun a sweep.</summary>
     public DynamoKey SweepMarker => KeyOf("sweep");
 
+    /// <summary>
+    /// In an index by a function, the collection of the records that it cannot read. Terms are UTF-8, so none has
+    /// this hash.
+    /// </summary>
+    public DynamoKey Unreadable => KeyOf(IndexBucket.HashOf([0xff]));
+
     public IndexLayout OfVersion(string other) => new(site, source, name, other);
 
     /// <summary>The value of a record's entries.</summary>
@@ -44,7 +50,10 @@ internal sealed class IndexLayout(string site, string source, string name, strin
     public DynamoKey EntryOf(DynamoKey record, string term, DynamoSortKey sort) =>
         DynamoSortKey.FromParts(sort).Bytes.Length is > MaxSortBytes and var bytes
             ? throw new DynamoBadRequestException($"the sort key of a term has {bytes} bytes; the limit is {MaxSortBytes}")
-            : KeyOf(HashOf(term)) with { Sort = DynamoSortKey.FromParts(sort, HashOf(ReferenceTo(record))) };
+            : EntryIn(KeyOf(HashOf(term)), record, sort);
+
+    /// <summary>The record's entry in <see cref="Unreadable"/>.</summary>
+    public DynamoKey UnreadableEntryOf(DynamoKey record) => EntryIn(Unreadable, record, sort: default);
 
     /// <summary>Turns the bounds on a term's sort keys into bounds on its entries.</summary>
     /// <exception cref="DynamoBadRequestException">The selection contradicts itself.</exception>
@@ -62,6 +71,9 @@ internal sealed class IndexLayout(string site, string source, string name, strin
             Limit = asked.Limit,
         };
     }
+
+    private static DynamoKey EntryIn(DynamoKey collection, DynamoKey record, DynamoSortKey sort) =>
+        collection with { Sort = DynamoSortKey.FromParts(sort, HashOf(ReferenceTo(record))) };
 
     private static DynamoSortKey? Bound(DynamoSortKey? sort, params ReadOnlySpan<byte> end) => sort is { } given
         ? new DynamoSortKey((byte[])[.. DynamoSortKey.FromParts(given).Bytes.Span, .. end]) : default(DynamoSortKey?);

@@ -39,7 +39,8 @@ public sealed class IndexMatch<T>
 public sealed record IndexPage<T>(IReadOnlyList<IndexMatch<T>> Matches, string? Next)
 {
     /// <summary>
-    /// The lookup may miss old writes: the index is behind and the lookup allows that, or its state could not be read.
+    /// The lookup may miss old writes: the index is behind or cannot read some record, and the lookup allows that, or
+    /// the index's state could not be read.
     /// </summary>
     public bool MayBeStale { get; init; }
 }

@@ -12,6 +12,9 @@ public sealed record IndexOptions
     /// <summary>How often one of the running instances deletes the entries that no longer match. From 1 s to 1 year.</summary>
     public TimeSpan SweepInterval { get; init; } = TimeSpan.FromHours(6);
 
-    /// <inheritdoc cref="IndexQuery.AllowStale"/>
+    /// <summary>
+    /// Lookups read an index that is behind, or that cannot read some record, as it is. Their results are then marked
+    /// with <see cref="IndexPage{T}.MayBeStale"/>.
+    /// </summary>
     public bool AllowStale { get; init; }
 }

@@ -21,6 +21,7 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
 {
     // The records that a lookup reads at once.
     private const int MaxBatchBytes = 2 << 20, MaxBatchRecords = 500;
+    private const int UnreadableEntriesPerPage = 20;
     private static readonly TimeSpan FirstPoll = TimeSpan.FromMilliseconds(20), LastPoll = TimeSpan.FromMilliseconds(250);
 
     private readonly EntryChecks _checks = new(client, definition);
@@ -127,6 +128,21 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
                 from = rest;
             }
         }
+    }
+
+    /// <summary>Finds a record in <see cref="IndexLayout.Unreadable"/> that still cannot be read; null: there is none.</summary>
+    public async Task<IndexedRecord?> FindUnreadableAsync(CancellationToken stop)
+    {
+        var store = await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false);
+        var query = new DynamoQuery(store.Layout.Unreadable) { Limit = UnreadableEntriesPerPage };
+        for (var token = ""; token is not null;)
+        {
+            var page = await client.QueryPageAsync(query, token, store.Majority, stop).ConfigureAwait(false);
+            var matches = await _checks.MatchAsync(store, [.. page.Items], expectsDead: false).ConfigureAwait(false);
+            if (matches.Count > 0) return matches.Values.First();
+            token = page.Next;
+        }
+        return null;
     }
 
     // The coordinator may know of a fill or a drop that the client's directory lacks.

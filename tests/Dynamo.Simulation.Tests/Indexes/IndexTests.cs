@@ -90,18 +90,63 @@ public sealed class IndexTests
     });
 
     [Fact]
-    public void A_value_that_cannot_be_indexed_stops_nothing_and_siblings_are_not_hidden() => Run(s =>
+    public void A_record_that_cannot_be_indexed_fails_lookups_until_it_is_repaired_or_deleted() => Run(s =>
     {
         var index = IndexOf(s.Consumer);
-        s.Put(["bad", "twins"], "red");
-        s.Cluster.Finish(index.CatchUpAsync());
-        s.Put(["bad"], "?");
+        s.Put(["good"], "red,unreadable");
+        s.Put(["throws"], "?");
+        AssertRefused("throws");
+        s.Put(["throws"], "red");
         s.Put(["long"], $"red:{new string('s', 513)}");
+        AssertRefused("long");
+        s.Cluster.Finish(s.Client.RemoveAsync("long"));
+        s.Cluster.Finish(s.Client.OverwriteAsync("binary", new byte[] { 0xff }));
+        AssertRefused("binary");
+        s.Cluster.Finish(s.Client.RemoveAsync("binary"));
+        s.Wait(1);
+
+        Assert.Equal(["good", "throws"], Find(s, index, "red").Order(StringComparer.Ordinal));
+        Assert.Equal(["good"], Find(s, index, "unreadable"));
+
+        void AssertRefused(string key)
+        {
+            s.Cluster.Finish(index.CatchUpAsync());
+            s.Cluster.Finish(index.SweepAsync());
+            // A lookup of another instance knows only what is stored.
+            var refusal = Assert.Throws<DynamoFormatException>(() => Find(s, IndexOf(s.Client), "red"));
+            Assert.Contains(key, refusal.Message, StringComparison.Ordinal);
+        }
+    });
+
+    [Fact]
+    public void A_lookup_that_allows_stale_results_is_marked_while_a_record_cannot_be_indexed() => Run(s =>
+    {
+        var index = IndexOf(s.Consumer, allowsStale: true);
+        s.Put(["bad", "good"], "red");
+        s.Cluster.Finish(index.CatchUpAsync());
+        Assert.False(s.Cluster.Run(index.FindPageAsync("red"), Limit).MayBeStale);
+        s.Put(["bad"], "?");
+        s.Cluster.Finish(index.CatchUpAsync());
+
+        var page = s.Cluster.Run(index.FindPageAsync("red"), Limit);
+
+        Assert.True(page.MayBeStale);
+        Assert.Equal("good", page.Matches.Single(match => match.MayBeStale).Key);
+        // The unreadable record keeps its former entry, and has one that marks it.
+        Assert.Equal(new IndexSweep(Kept: 3, Deleted: 0), s.Cluster.Run(index.SweepAsync(), Limit));
+    });
+
+    [Fact]
+    public void Unresolved_siblings_are_not_hidden() => Run(s =>
+    {
+        var index = IndexOf(s.Consumer);
+        s.Put(["twins"], "red");
+        s.Cluster.Finish(index.CatchUpAsync());
         s.Cluster.Finish(s.Client.PutAsync("twins", "blue"u8.ToArray(), DynamoContext.None));
         s.Cluster.Finish(index.CatchUpAsync());
         Assert.Equal(["twins"], Find(s, index, "red"));
         Assert.IsType<DynamoConflictException>(s.Cluster.Run(index.FindPageAsync("blue"), Limit).Matches.Single().Error);
-        Assert.Equal(new IndexSweep(Kept: 3, Deleted: 0), s.Cluster.Run(index.SweepAsync(), Limit));
+        Assert.Equal(new IndexSweep(Kept: 2, Deleted: 0), s.Cluster.Run(index.SweepAsync(), Limit));
     });
 
     [Fact]
@@ -219,11 +264,12 @@ public sealed class IndexTests
         Assert.Contains(cause, error.Message, StringComparison.Ordinal);
     }
 
-    private static DynamoIndex<string> IndexOf(DynamoClient client) => client.Bucket(Bucket, DynamoCodec.Text).Index(
-        "tags",
-        value => value == "?" ? throw new FormatException("no terms")
-            : value.Split(',').Select(term => term.Split(':') is [var text, var sort] ? new IndexTerm(text, sort) : term),
-        new() { SweepInterval = TimeSpan.FromSeconds(5) });
+    private static DynamoIndex<string> IndexOf(DynamoClient client, bool allowsStale = false) =>
+        client.Bucket(Bucket, DynamoCodec.Text).Index(
+            "tags",
+            value => value == "?" ? throw new FormatException("no terms")
+                : value.Split(',').Select(term => term.Split(':') is [var text, var sort] ? new IndexTerm(text, sort) : term),
+            new() { SweepInterval = TimeSpan.FromSeconds(5), AllowStale = allowsStale });
 
     private static string[] Find(FeedStage s, DynamoIndex<string> index, string term, Func<DynamoQuery, DynamoQuery>? select = null) =>
         s.Cluster.Run(index.FindAsync(term, select).Select(match => $"{match.Key}{match.Sort}").ToArrayAsync().AsTask(), Limit);
