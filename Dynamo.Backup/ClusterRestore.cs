@@ -135,7 +135,8 @@ public sealed class ClusterRestore(
         var links = await admin.Nodes.LinksAsync(cluster, timeout, cancellation);
         var scopes = ScopePlan.Of(backup, survey.Buckets, cluster.ClusterName, links, options);
         options.Approve?.Invoke(plan.Adopted);
-        var patcher = new BucketPatcher(admin.Nodes, contact, timeout, cancellation);
+        // A recovery must not depend on the nodes of another site.
+        var patcher = new BucketPatcher(admin.Nodes, contact, timeout, cancellation) { NeedsExcludedSites = false };
         var setup = new BucketSetup(patcher, [.. plan.Patches(scopes)]);
         await setup.ValidateAsync(cluster);
         var linearizable = new LinearizableSetup(admin.Nodes, contact, plan.Linearizable, timeout, cancellation);

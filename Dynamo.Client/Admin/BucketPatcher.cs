@@ -1,5 +1,6 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Commands;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
@@ -12,13 +13,16 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
 {
     private const int MaxAttempts = 5;
 
+    /// <summary>False: a list of sites succeeds although a node of a site that it leaves out has not saved it.</summary>
+    public bool NeedsExcludedSites { get; init; } = true;
+
     /// <summary>If a change is given, it computes the patch's options from the newest ones.</summary>
     public Task<ChangedBucket> RunAsync(BucketPatch patch, Func<BucketOptions, BucketOptions>? change) =>
         CommandSteps.RunAsync(async steps =>
         {
             var spread = new StateSpread(nodes, contact, timeout, cancellation) { ReadsLinks = patch.Sites is not null };
             var here = await spread.UntilAsync(Agree, timeout).ConfigureAwait(false);
-            string[] holders = [.. here.State.Links.PeersOf(here.ClusterName).Where(peer => here.State.Links.Holds(peer, patch.Bucket))];
+            var formerLinks = here.State.Links;
             for (var attempt = 0; ; attempt++, here = await spread.UntilAsync(Agree, timeout).ConfigureAwait(false))
             {
                 var bucket = new ChangedBucket(here, patch.Bucket, []);
@@ -26,15 +30,13 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
                     : patch.With(change(bucket.Options), bucket.Options) with { IfVersion = bucket.Version };
                 if (attempt > 0 && Holds(next, bucket))
                 {
-                    var excluded = holders.Where(peer => patch.Sites is not null && !here.State.Links.Holds(peer, patch.Bucket));
-                    var unaware = await UnawareAsync(here, excluded).ConfigureAwait(false);
+                    if (patch.Sites is not null) await ConfirmExclusionAsync(here, formerLinks, patch.Bucket).ConfigureAwait(false);
                     var saved = await spread.SaveAsync(here, SavedChange.OfBucket(here.State, patch.Bucket, patch.Sites is not null))
                         .ConfigureAwait(false);
                     var savers = here.State.Present.Select(member => member.Id).Except(spread.Unreached).Except(saved.Skipped);
                     if (Protection.WhyUnconfirmed(here.State, patch, savers) is { } doubt)
                         throw new DynamoUnavailableException(doubt) { MayHaveTakenEffect = true };
-                    return new ChangedBucket(
-                        here, patch.Bucket, [.. spread.Unreached, .. saved.Skipped, .. StillWriting(here.State), .. unaware]);
+                    return new ChangedBucket(here, patch.Bucket, [.. spread.Unreached, .. saved.Skipped, .. StillWriting(here.State)]);
                 }
                 if (attempt == MaxAttempts)
                     throw new DynamoUnavailableException($"other commands keep changing the options of bucket {patch.Bucket}: try again");
@@ -73,14 +75,16 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
     public static IEnumerable<NodeId> StillWriting(ClusterState state) =>
         state.Members.Values.Where(m => m.Status == MemberStatus.Removed && !state.IsFenced(m)).Select(m => m.Id);
 
-    // A site that is left out takes the bucket's writes until all its nodes know. It is named like an unreached node.
-    private async Task<List<NodeId>> UnawareAsync(ClusterDirectory here, IEnumerable<string> sites)
+    // A site that is left out takes the bucket's writes until all its nodes know.
+    private async Task ConfirmExclusionAsync(ClusterDirectory here, LinkState formerLinks, string bucket)
     {
         var confirmation = new OrderConfirmation(nodes, contact, here.State.Links, timeout, cancellation);
-        var unaware = new List<NodeId>();
-        foreach (var site in sites)
-            if (await confirmation.WhyUnconfirmedAsync(new(site, NeedsAll: true)).ConfigureAwait(false) is not null) unaware.Add(new(site));
-        return unaware;
+        foreach (var site in OrderRules.MustAllSaveList(formerLinks, here.State.Links, here.ClusterName, bucket))
+        {
+            if (NeedsExcludedSites)
+                await confirmation.DemandAllAsync(site, $"bucket {bucket} stays out of {site}").ConfigureAwait(false);
+            else await confirmation.WhyUnconfirmedAsync(new(site, NeedsAll: true)).ConfigureAwait(false);
+        }
     }
 
     private async Task SendAsync(ClusterDirectory here, BucketPatch patch, CommandSteps steps)

@@ -39,7 +39,7 @@ public sealed partial class DynamoAdmin
     /// <param name="cancellation">Cancels the wait.</param>
     /// <returns>The name of the other cluster.</returns>
     /// <exception cref="DynamoException">
-    /// The contact did not answer, the clusters do not match, or too few nodes of one of them have saved the link.
+    /// The contact did not answer, the clusters do not match, or a member of one of them has not saved the link.
     /// </exception>
     public async Task<string> LinkAsync(
         NodeAddress contact, NodeAddress newcomer, TimeSpan timeout, CancellationToken cancellation = default)
@@ -56,12 +56,8 @@ public sealed partial class DynamoAdmin
                 new(site, NeedsAll: false), $"{name} is linked at {contact}, but a lost disk could undo that")
                 .ConfigureAwait(false);
         }
-        foreach (var site in OrderRules.NewlyExcluded(before.Links, links, name))
-        {
-            await confirmation.DemandAsync(
-                new(site, NeedsAll: true), $"{name} is linked, but {site} may still take writes of buckets that stay elsewhere")
-                .ConfigureAwait(false);
-        }
+        foreach (var site in OrderRules.MustAllSaveLink(before.Links, links, self, name))
+            await confirmation.DemandAllAsync(site, $"{name} is linked").ConfigureAwait(false);
         return name;
     }
 
@@ -153,7 +149,7 @@ public sealed partial class DynamoAdmin
     /// Keeps a bucket in the named data centres, or in all if none is named. The others refuse its requests.
     /// </summary>
     /// <exception cref="DynamoException">
-    /// The contact did not answer, or a data centre that is left out has its keys.
+    /// The contact did not answer, or a data centre that is left out has its keys, or a member that has not saved the list.
     /// </exception>
     public Task SetBucketDatacentersAsync(
         NodeAddress contact, string bucket, IReadOnlyList<string> datacenters, TimeSpan timeout,

@@ -29,8 +29,31 @@ internal static class OrderRules
     public static IEnumerable<string> UnknownGivenUp(LinkState links, LinkState theirs) =>
         theirs.Datacenters.Where(site => site.Value.IsGivenUp && !links.Datacenters.ContainsKey(site.Key)).Select(site => site.Key);
 
-    /// <summary>The sites that must refuse some bucket from the moment that a newcomer is linked.</summary>
-    public static IEnumerable<string> NewlyExcluded(LinkState before, LinkState linked, string newcomer) =>
-        linked.Datacenters.Keys.Where(site => linked.IsLinked(site) && linked.Scopes.Keys.Any(bucket =>
-            linked.Strands(site, bucket) && (site == newcomer || before.Holds(site, bucket))));
+    /// <summary>
+    /// The sites in which every member must save a link. A node that does not know of it could acknowledge a write alone
+    /// that the recovery point has passed, or take a write of a bucket that stays elsewhere. A repeated link needs them
+    /// too, because the earlier command may have failed. A link that only brings new addresses needs none.
+    /// </summary>
+    public static IEnumerable<string> MustAllSaveLink(LinkState before, LinkState linked, string self, string newcomer)
+    {
+        if (HasMoved(before, linked, self, newcomer)) return [];
+        var newlyExcluded = linked.PeersOf(self).Where(site =>
+            linked.Scopes.Keys.Any(bucket => linked.Strands(site, bucket) && before.Holds(site, bucket)));
+        return newlyExcluded.Union([self, newcomer]);
+    }
+
+    /// <summary>
+    /// The sites in which every member must save a bucket's list of sites, because they must refuse the bucket. A repeated
+    /// list needs them too. A list that adds a site needs only those that it newly leaves out.
+    /// </summary>
+    public static IEnumerable<string> MustAllSaveList(LinkState before, LinkState listed, string self, string bucket)
+    {
+        var addsSite = listed.PeersOf(self).Any(site => listed.Holds(site, bucket) && !before.Holds(site, bucket));
+        var excluded = listed.PeersOf(self).Where(site => listed.Strands(site, bucket));
+        return addsSite ? excluded.Where(site => before.Holds(site, bucket)) : excluded;
+    }
+
+    private static bool HasMoved(LinkState before, LinkState after, string self, string peer) =>
+        before.PeersOf(self).Contains(peer)
+        && !before.Datacenters[peer].Contacts.Items.SequenceEqual(after.Datacenters[peer].Contacts.Items);
 }

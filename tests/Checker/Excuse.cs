@@ -22,7 +22,6 @@ public enum Excuse
     OldCopy,
     StrayDisk,
     UnseenRollback,
-    MissedLink,
     TooFewPrimaries,
     ForgottenPut,
 }

@@ -40,7 +40,7 @@ public sealed class RepeatedCommandTests
         Func<Task>[] commands =
         [
             .. CommandsOf(admin, contact),
-            () => admin.SetBucketDatacentersAsync(contact, "local", ["east"], Timeout),
+            () => admin.SetBucketDatacentersAsync(contact, "shared", ["east", "west"], Timeout),
         ];
         foreach (var command in commands) sites.Finish(command());
         sites.East.Cluster.Kill(sites.East.Cluster.Nodes[2], losesTail: false);
@@ -48,18 +48,6 @@ public sealed class RepeatedCommandTests
         sites.Wait(10);
 
         Assert.All(commands, command => sites.Finish(command()));
-    });
-
-    [Fact]
-    [Trait("Level", "Soak")]
-    public void A_repeated_link_needs_no_absent_node_while_both_sites_hold_all_buckets() => TwoSites.Run(sites =>
-    {
-        sites.Link();
-        sites.East.Cluster.Kill(sites.East.Cluster.Nodes[2], losesTail: false);
-        sites.West.Cluster.Kill(sites.West.Cluster.Nodes[2], losesTail: false);
-        sites.Wait(10);
-
-        sites.StartLink();
     });
 
     private static BucketPatch On(string bucket) => new BucketPatch(bucket).With(BucketOption.Linearizable, 1);

@@ -123,8 +123,8 @@ internal sealed class OperatedRun
             _world.Tally.Judges(Rule.DeletedStaysDeleted, group.Contains(site) && _ledger.Keys.Exists(key => key.DeletedIn == site));
             foreach (var key in _ledger.Keys.Where(key => !site.Held(key.Key).IsDeleted))
             {
-                if (key.Bucket == Ledger.Home && !commands.HomeSites.Contains(site)
-                    && !_world.Tally.Excuses(Rule.BucketStays, Excuse.MissedLink, key.SentBeforeLinkTo == site))
+                // A site is bound by the list from the moment that its link has succeeded.
+                if (key.Bucket == Ledger.Home && !commands.HomeSites.Contains(site) && key.SentBeforeLinkTo != site)
                     _ledger.Report(Rule.BucketStays, $"{site} holds {key}");
                 if (group.Contains(site)) commands.JudgeRevival(key, site);
             }

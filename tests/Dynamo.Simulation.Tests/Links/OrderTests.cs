@@ -129,6 +129,44 @@ public sealed class OrderTests
             Assert.Throws<DynamoBadRequestException>(() => s.West.Put(Private));
         });
 
+    [Theory]
+    [InlineData("east")]
+    [InlineData("west")]
+    public void A_link_succeeds_only_once_every_member_has_saved_it(string name) => TwoSites.Run(s =>
+    {
+        var site = name == "east" ? s.East : s.West;
+        var stopped = site.Cluster.Nodes[2];
+        s.East.Fill(1);
+        site.Cluster.Stop(stopped, () => { });
+        s.Wait(10);
+
+        AssertInDoubt($"have not: {stopped.Id}", s.StartLink);
+        AssertInDoubt($"have not: {stopped.Id}", s.StartLink);
+
+        site.Cluster.Start(stopped);
+        s.Link();
+    });
+
+    [Fact]
+    public void A_narrowed_list_succeeds_only_once_every_member_that_is_left_out_has_saved_it() => TwoSites.Run(s =>
+    {
+        var stopped = s.West.Cluster.Nodes[2];
+        s.Link();
+        s.West.Cluster.Stop(stopped, () => { });
+        s.Wait(10);
+
+        AssertInDoubt($"have not: {stopped.Id}", () => KeepIn("east"));
+        AssertInDoubt($"have not: {stopped.Id}", () => KeepIn("east"));
+        KeepIn("east", "west");
+
+        s.West.Cluster.Start(stopped);
+        s.Wait(10);
+        KeepIn("east");
+
+        void KeepIn(params string[] sites) =>
+            s.Finish(s.East.Admin.SetBucketDatacentersAsync(s.East.Contact, "home", sites, Patience));
+    });
+
     private static void CutOffAtInvitation(TwoSites s, TwoSites.Side site, int node)
     {
         var isCut = false;
@@ -150,6 +188,6 @@ public sealed class OrderTests
     {
         var failure = Assert.Throws<DynamoUnavailableException>(command);
         Assert.True(failure.MayHaveTakenEffect);
-        Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
+        Assert.True(failure.Message.Contains(reason, StringComparison.Ordinal), failure.Message);
     }
 }
