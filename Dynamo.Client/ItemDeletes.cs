@@ -3,7 +3,8 @@ namespace Dynamo.Client;
 /// <summary>Deletes the items of a collection.</summary>
 public static class ItemDeletes
 {
-    private const int MaxInFlight = 16;
+    // Deletes are small, and many at a time share their commits.
+    private const int MaxInFlight = 128;
 
     /// <summary>Deletes the items that a query finds, one by one, each with all its siblings.</summary>
     /// <remarks>
