@@ -5,15 +5,15 @@ using Dynamo.Protocol;
 namespace Dynamo.Client;
 
 /// <summary>
-/// Sends the requests of a listing, which a node answers for one partition at a time. While partitions have few keys, it
+/// Sends the requests of a listing, which a node answers for one partition at a time. While a page spans several partitions, it
 /// asks for the following ones at once. The caller still gets the responses in order.
 /// </summary>
 /// <param name="ring">Only a guess at the partitions; without any, nothing is asked ahead.</param>
 /// <param name="send">Asks for at most so many keys from a place.</param>
 internal sealed class ListAhead(HashRing ring, Func<ListPlace, int, Task<ListReply>> send)
 {
-    // Together they bound the keys in memory to about two pages.
-    private const int MaxAhead = 32, MaxKeysAhead = 64;
+    // Together they bound the keys in memory to a few pages.
+    private const int MaxAhead = 32, MinKeysAhead = 64;
     private const int Growth = 4;
 
     private readonly Dictionary<ListPlace, Task<ListReply>> _ahead = [];
@@ -45,13 +45,14 @@ internal sealed class ListAhead(HashRing ring, Func<ListPlace, int, Task<ListRep
     // As many partitions as the page will probably need, by the keys per partition so far.
     private void AskAhead(ListPlace place, int max)
     {
-        if (ring.IsNone || _keys > _partitions * MaxKeysAhead / 2) return;
+        if (ring.IsNone || _partitions == 0) return;
+        var size = Math.Min(max, Math.Max(MinKeysAhead, 2 * _keys / _partitions));
         var count = Math.Min(Math.Min(MaxAhead, Growth * _partitions), (long)max * _partitions / (_keys + 1));
         var first = ring.PartitionOf(place.Token) + 1;
         for (var partition = first; partition < Math.Min(first + count, ring.PartitionCount); partition++)
         {
             var start = new ListPlace(ring.Tokens(partition).First, null);
-            if (!_ahead.ContainsKey(start)) _ahead[start] = send(start, Math.Min(max, MaxKeysAhead));
+            if (!_ahead.ContainsKey(start)) _ahead[start] = send(start, size);
         }
     }
 }
