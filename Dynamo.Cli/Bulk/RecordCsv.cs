@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
@@ -11,6 +12,9 @@ namespace Dynamo.Cli.Bulk;
 internal static partial class RecordCsv
 {
     private const string Binary = "base64:";
+
+    private static readonly SearchValues<char> Unprintable =
+        SearchValues.Create([.. Enumerable.Range(0, 256).Select(code => (char)code).Where(c => char.IsControl(c) && c != '\n')]);
 
     // What a spreadsheet may evaluate or convert (=1+1, 007, TRUE, SEPT2), and what looks like one of our escapes.
     [GeneratedRegex(
@@ -62,12 +66,12 @@ internal static partial class RecordCsv
         ? new FlagData(isOn)
         : JsonValues.Parse(text, json => json.Data(type));
 
-    private static string Escape(string? text) => Escape(Encoding.UTF8.GetBytes(text ?? ""));
+    private static string Escape(string? text) => text is null ? "" : Escape(Encoding.UTF8.GetBytes(text));
 
     private static string Escape(ReadOnlySpan<byte> bytes)
     {
         var text = Encoding.UTF8.GetString(bytes);
-        if (!Utf8.IsValid(bytes) || text.Any(c => char.IsControl(c) && c != '\n'))
+        if (!Utf8.IsValid(bytes) || text.AsSpan().ContainsAny(Unprintable))
             return Binary + Convert.ToBase64String(bytes);
         return NeedsApostrophe.IsMatch(text) ? $"'{text}" : text;
     }
