@@ -38,8 +38,10 @@ internal sealed class FieldDefinition(IndexGeneration generation)
         var fault = change.Result.Data.Count > 0 ? "the value is of a data type"
             : Array.Find(siblings, sibling => sibling.Fault is not null)?.Fault;
         if (fault is not null) entries = entries.Append(layout.EntryOf(change.Key, FieldTerms.UnreadableKey, default));
-        return new(change, [.. entries.Distinct()], IsCertain: true, fault);
+        return new(change, Distinct([.. entries]), IsCertain: true, fault);
     }
+
+    private static DynamoKey[] Distinct(DynamoKey[] entries) => entries.Length > 1 ? [.. entries.Distinct()] : entries;
 
     /// <summary>The value has the query's term, and is within its bounds.</summary>
     public bool Matches(ReadOnlyMemory<byte> value, IndexQuery query)

@@ -10,6 +10,9 @@ internal sealed class IndexLayout(string site, string source, string name, strin
     // In a tuple, a part ends with a space, and a longer part continues with an exclamation mark or a higher byte.
     private const byte AtPart = (byte)' ', PastPart = (byte)'!';
 
+    // All records of a lookup have its term, which is then hashed once.
+    private volatile Term? _lastTerm;
+
     public string Bucket { get; } = IndexBucket.Of(site);
 
     /// <summary>Starts every key of the index.</summary>
@@ -50,7 +53,7 @@ internal sealed class IndexLayout(string site, string source, string name, strin
     public DynamoKey EntryOf(DynamoKey record, string term, DynamoSortKey sort) =>
         DynamoSortKey.FromParts(sort).Bytes.Length is > MaxSortBytes and var bytes
             ? throw new DynamoBadRequestException($"the sort key of a term has {bytes} bytes; the limit is {MaxSortBytes}")
-            : EntryIn(KeyOf(HashOf(term)), record, sort);
+            : EntryIn(CollectionOf(term), record, sort);
 
     /// <summary>The record's entry in <see cref="Unreadable"/>.</summary>
     public DynamoKey UnreadableEntryOf(DynamoKey record) => EntryIn(Unreadable, record, sort: default);
@@ -59,7 +62,7 @@ internal sealed class IndexLayout(string site, string source, string name, strin
     /// <exception cref="DynamoBadRequestException">The selection contradicts itself.</exception>
     public DynamoQuery QueryOf(string term, Func<DynamoQuery, DynamoQuery>? select)
     {
-        var all = new DynamoQuery(KeyOf(HashOf(term)));
+        var all = new DynamoQuery(CollectionOf(term));
         var asked = select?.Invoke(all) ?? all;
         _ = asked.ToRange();
         return all with
@@ -80,5 +83,14 @@ internal sealed class IndexLayout(string site, string source, string name, strin
 
     private static string HashOf(DynamoSortKey bytes) => IndexBucket.HashOf(bytes.Bytes.Span);
 
+    private DynamoKey CollectionOf(string term)
+    {
+        var last = _lastTerm;
+        if (last?.Text != term) _lastTerm = last = new(term, KeyOf(HashOf(term)));
+        return last.Collection;
+    }
+
     private DynamoKey KeyOf(DynamoSortKey last) => new((byte[])[.. Prefix.Span, .. last.Bytes.Span], Bucket);
+
+    private sealed record Term(string Text, DynamoKey Collection);
 }

@@ -6,9 +6,12 @@ namespace Dynamo.Client.Typed;
 /// <summary>Reads and writes the two formats of an <see cref="OperationLog"/> (docs/use/repeatable-updates.md).</summary>
 public sealed class OperationLogJsonConverter : JsonConverter<OperationLog>
 {
+    // JsonSerializer.Deserialize would parse the ids twice, first to find their end.
+    private static readonly JsonConverter<StoredLog> Stored = (JsonConverter<StoredLog>)StoredLogJson.Default.StoredLog.Converter;
+
     /// <inheritdoc/>
     public override OperationLog Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        JsonSerializer.Deserialize(ref reader, StoredLogJson.Default.StoredLog) switch
+        Stored.Read(ref reader, typeof(StoredLog), StoredLogJson.Default.Options) switch
         {
             { Id: { } id, Latest: { } latest, Ledger: null, Pending: null, Former: null, Closed: null } plain =>
                 new(id, plain.Count, latest),

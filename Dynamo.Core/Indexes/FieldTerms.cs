@@ -124,6 +124,7 @@ internal sealed record FieldTerms(FieldTerm[] Terms, string Sort = "", string? F
             at < json.GetArrayLength() ? Find(json[at], parts is [_, var rest] ? rest : "") : [],
         JsonValueKind.Array => json.EnumerateArray().SelectMany(element => Find(element, path)),
         _ when path == "" => [json],
+        JsonValueKind.Object when !path.Contains('.') => json.TryGetProperty(path, out var field) ? Find(field, "") : [],
         JsonValueKind.Object => Enumerable.Range(1, path.Length).Where(end => end == path.Length || path[end] == '.')
             .SelectMany(end =>
                 json.TryGetProperty(path.AsSpan(0, end), out var child) ? Find(child, path[end..].TrimStart('.')) : []),
