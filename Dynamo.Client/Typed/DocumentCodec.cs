@@ -16,13 +16,16 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
     private readonly JsonTypeInfo<T> _readingContract;
     private readonly StateLayouts _layouts;
     private readonly bool _checksReads;
+    private readonly bool _mayRound;
     private readonly ConcurrentDictionary<HashSet<Type>, DocumentCodec<T>> _variants =
         new(HashSet<Type>.CreateSetComparer());
 
     private DocumentCodec(JsonSerializerOptions given)
     {
         var contracts = new DocumentContracts(JsonValues.WebOptions(given), typeof(DerivedAttribute));
-        _checksReads = ModelCheck.Run(typeof(T), contracts).HasPopulatedMembers;
+        var model = ModelCheck.Run(typeof(T), contracts);
+        _checksReads = model.HasPopulatedMembers;
+        _mayRound = model.HasBinaryFractions;
         _contract = (JsonTypeInfo<T>)contracts.Options.GetTypeInfo(typeof(T));
         _readingContract = (JsonTypeInfo<T>)CaseSensitiveNodes.ReadingOptions(contracts.Options).GetTypeInfo(typeof(T));
         _layouts = new StateLayouts(contracts.Options, comparedByJson: []);
@@ -33,6 +36,7 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
         _contract = original._contract;
         _readingContract = original._readingContract;
         _checksReads = original._checksReads;
+        _mayRound = original._mayRound;
         _layouts = new StateLayouts(_contract.Options, comparedByJson);
     }
 
@@ -84,6 +88,18 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
         throw new FormatException(
             $"each read changes {TypeNames.Of(typeof(T))}{change.Path}. If a handler of a populated collection does " +
             "that, receive the collection in the constructor, and subscribe there.");
+    }
+
+    /// <summary>Says why a rewrite of this document, which <see cref="Decode"/> has read, would change a number.</summary>
+    /// <returns>Null: it would not.</returns>
+    public string? WhyRounds(ReadOnlyMemory<byte> bytes)
+    {
+        if (!_mayRound) return null;
+        var stored = JsonValues.Read(bytes.Span, (JsonTypeInfo<JsonElement>)_contract.Options.GetTypeInfo(typeof(JsonElement)));
+        return RoundedNumbers.In(stored, _contract)
+            .Select(found => $"the write would round the stored number {found.Number} at ${found.Path}: "
+                + "declare that member as a decimal, a long or a JsonElement")
+            .FirstOrDefault();
     }
 
     // Populating a collection runs its handlers, which may change another member. Writes refuse such a value, but

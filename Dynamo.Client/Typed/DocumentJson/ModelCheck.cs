@@ -46,6 +46,10 @@ internal sealed class ModelCheck
     /// <summary>Whether a read populates a member of the model, at any depth.</summary>
     public bool HasPopulatedMembers { get; private set; }
 
+    /// <summary>Whether the model has a <c>double</c> or a <c>float</c>, at any depth.</summary>
+    public bool HasBinaryFractions => _visited.Select(visit => Nullable.GetUnderlyingType(visit.Type) ?? visit.Type)
+        .Any(type => type == typeof(double) || type == typeof(float));
+
     /// <exception cref="NotSupportedException">The model has faults. The message lists each with its cure.</exception>
     public static ModelCheck Run(Type model, DocumentContracts contracts)
     {
