@@ -101,7 +101,8 @@ internal sealed record BucketPatch(string Bucket)
     {
         var before = state.OptionsOf(Bucket, at.Defaults);
         var after = Over(before);
-        return BucketChange.Set(state, at.Self, Bucket, after, at.Site, changesTtl: after.TtlMs != before.TtlMs);
+        var changesRetention = after.TtlMs != before.TtlMs || after.Conflicts != before.Conflicts;
+        return BucketChange.Set(state, at.Self, Bucket, after, at.Site, changesRetention);
     }
 
     private (ClusterState State, string? Refused) SetSites(ClusterState state, string self, ImmutableArray<string> sites)
