@@ -161,7 +161,8 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         while (!_renewal.HoldsCalls && _queue.TryTake(now, out var call, out var isLate))
         {
             if (!_calls.Contains(call)) continue;
-            if (call.Cancellation.IsCancellationRequested) End(call, new OperationCanceledException(call.Cancellation));
+            // The type that the caller gets, so that the metrics have one outcome for all cancelled calls.
+            if (call.Cancellation.IsCancellationRequested) End(call, new TaskCanceledException(null, null, call.Cancellation));
             else if (!isLate) Begin(call, _cluster.Directory!.Limits, now);
             else if (call.Refusal is { } refusal) EndOverloaded(call, refusal);
             // A long queue shows only that the application asks for much, so it starts no load shedding.
