@@ -85,8 +85,10 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
         await node.Cluster.DeclareIndexAsync("pascal", "city", new("City"));
         await node.Client.OverwriteAsync(new("u1", "pascal"), """{"City":"Oslo"}"""u8.ToArray());
         await node.Client.DeclaredIndex("pascal", "city").FindPageAsync(Oslo);
-        var renaming = node.Client.Bucket("pascal", DynamoCodec.Document<User>());
-        var keeping = node.Client.Bucket("pascal", DynamoCodec.Document<User>(Codecs.DeclaredNames.Options));
+        // A running client learns of an index only with its next directory.
+        await using var client = await node.Cluster.ConnectAsync();
+        var renaming = client.Bucket("pascal", DynamoCodec.Document<User>());
+        var keeping = client.Bucket("pascal", DynamoCodec.Document<User>(Codecs.DeclaredNames.Options));
 
         var refusal = await Assert.ThrowsAsync<NotSupportedException>(() => renaming.UpdateAsync("u1", user => user!));
         await keeping.UpdateAsync("u1", user => user!);
