@@ -18,6 +18,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: tests/TypeScript/package.json
       # For rclone and actionlint, which come from conda-forge.
       - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run

@@ -21,6 +21,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: tests/TypeScript/package.json
       # For rclone and the Kubernetes control plane, which come from conda-forge.
       - uses: mamba-org/setup-micromamba@v3
       - run: .ci/soak ${{ matrix.arguments }}

@@ -1,6 +1,4 @@
-using System.Globalization;
 using CsvHelper;
-using CsvHelper.Configuration;
 
 namespace Dynamo.Cli.Bulk;
 
@@ -20,25 +18,29 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
     {
         // A bad row has left a quote open, so a later row with a quote may be the rest of its cell.
         var isQuoteOpen = false;
-        var configuration = new CsvConfiguration(CultureInfo.InvariantCulture)
+        var standIn = new AsciiDelimiter(reader, delimiter[0]);
+        var options = new CsvReaderOptions
         {
-            Delimiter = delimiter,
-            Mode = hasQuoting ? CsvMode.RFC4180 : CsvMode.NoEscape,
-            TrimOptions = trims ? TrimOptions.Trim : TrimOptions.None,
-            WhiteSpaceChars = delimiter == " " ? [] : [' '],
-            IgnoreBlankLines = false,
-            BadDataFound = null,
+            Separator = standIn.Delimiter,
+            Mode = hasQuoting ? CsvMode.Rfc4180 : CsvMode.NoEscape,
+            HasHeader = false,
+            TrimWhitespace = trims && delimiter != " ",
+            WhitespaceCharacters = " ",
+            SkipEmptyLines = false,
+            TrackLineNumbers = true,
         };
-        using var parser = new CsvParser(reader, configuration, leaveOpen: true);
-        for (var line = 1L; parser.Read(); line = parser.RawRow + 1)
+        using var parser = CsvReader.Create(standIn, options, leaveOpen: true);
+        while (parser.Read())
         {
-            var text = parser.RawRecord;
+            var text = standIn.Restore(parser.Current.ToString());
             var quotes = hasQuoting ? CsvQuotes.In(text, delimiter, trims && delimiter != " ") : QuoteUse.Regular;
             var isBad = quotes == QuoteUse.Bad || (isQuoteOpen && quotes == QuoteUse.Inner);
             if (isBad && int.IsOddInteger(text.AsSpan().Count('"'))) isQuoteOpen = !isQuoteOpen;
-            // To build the cells, the parser copies the whole row for each one with a misplaced quote.
-            var cells = isBad ? [] : parser.Record ?? [];
-            yield return new CsvRow(line, parser.RawRow, text, cells, isBad, quotes == QuoteUse.Inner);
+            var cells = isBad ? [] : Array.ConvertAll(parser.Current.ToArray(), standIn.Restore);
+            var lastLine = parser.LineNumber + LineEndsIn(text.AsSpan().TrimEnd("\r\n"));
+            yield return new CsvRow(parser.LineNumber, lastLine, text, cells, isBad, quotes == QuoteUse.Inner);
         }
     }
+
+    private static int LineEndsIn(ReadOnlySpan<char> text) => text.Count('\n') + text.Count('\r') - text.Count("\r\n");
 }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using CsvHelper;
@@ -55,7 +54,7 @@ internal abstract class RecordWriter : IDisposable
             _hasSortColumn = hasSortColumn;
             // With a BOM, which Excel needs to recognize UTF-8.
             var text = new StreamWriter(output, Encoding.UTF8, BufferBytes, leaveOpen: true);
-            _csv = new CsvWriter(text, CultureInfo.InvariantCulture);
+            _csv = CsvWriter.Create(text);
             WriteRow(hasSortColumn ? Fields.ItemColumns : Fields.PlainColumns);
         }
 
@@ -69,8 +68,9 @@ internal abstract class RecordWriter : IDisposable
         private long WriteRow(string[] cells)
         {
             // Spreadsheets may split at semicolons too.
-            foreach (var cell in cells) _csv.WriteField(cell, shouldQuote: cell.AsSpan().ContainsAny(",;\"\n "));
-            _csv.NextRecord();
+            foreach (var cell in cells)
+                _csv.WriteField(cell, cell.AsSpan().ContainsAny("; ") ? CsvQuoting.Always : CsvQuoting.WhenNeeded);
+            _csv.EndRecord();
             return cells.Sum(cell => cell.Length);
         }
     }

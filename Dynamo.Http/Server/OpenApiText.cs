@@ -22,6 +22,8 @@ internal static class OpenApiText
 
     public static void Set(OpenApiOptions options, bool hasTokens)
     {
+        // Users generate their clients from this document, and a generator may not read a later version.
+        options.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1;
         options.AddDocumentTransformer((document, context, _) =>
         {
             document.Info = new OpenApiInfo
@@ -75,15 +77,23 @@ internal static class OpenApiText
             Description = body.Description,
             Required = body.IsRequired,
             Content = body.Type is null
-                ? new Dictionary<string, OpenApiMediaType>
+                ? new Dictionary<string, IOpenApiMediaType>
                 {
-                    [MediaTypes.Text] = new() { Schema = new OpenApiSchema { Type = JsonSchemaType.String }, Example = JsonValue.Create(body.Example) },
-                    [MediaTypes.Bytes] = new() { Schema = await SchemaAsync(null, context, cancellation) },
-                    [MediaTypes.Any] = new() { Schema = await SchemaAsync(null, context, cancellation) },
+                    [MediaTypes.Text] = new OpenApiMediaType
+                    {
+                        Schema = new OpenApiSchema { Type = JsonSchemaType.String },
+                        Example = JsonValue.Create(body.Example),
+                    },
+                    [MediaTypes.Bytes] = new OpenApiMediaType { Schema = await SchemaAsync(null, context, cancellation) },
+                    [MediaTypes.Any] = new OpenApiMediaType { Schema = await SchemaAsync(null, context, cancellation) },
                 }
-                : new Dictionary<string, OpenApiMediaType>
+                : new Dictionary<string, IOpenApiMediaType>
                 {
-                    [MediaTypes.Json] = new() { Schema = await SchemaAsync(body.Type, context, cancellation), Example = JsonNode.Parse(body.Example) },
+                    [MediaTypes.Json] = new OpenApiMediaType
+                    {
+                        Schema = await SchemaAsync(body.Type, context, cancellation),
+                        Example = JsonNode.Parse(body.Example),
+                    },
                 },
         };
         operation.Responses = [];
@@ -91,7 +101,7 @@ internal static class OpenApiText
         if (isPublic) operation.Security = [[]];
         foreach (var answer in route.Answers.Concat(isPublic ? [] : Refusals))
         {
-            var content = new Dictionary<string, OpenApiMediaType>();
+            var content = new Dictionary<string, IOpenApiMediaType>();
             foreach (var type in answer.MediaTypes)
             {
                 var isDocument = type is MediaTypes.Json or MediaTypes.Wrapper or MediaTypes.Problem or MediaTypes.Events

@@ -1,10 +1,10 @@
 # docker build -f ops/docker/Dockerfile -t akkadynamo:0.15.0 .
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /src
 COPY . .
 RUN dotnet publish Dynamo.Cli -c Release -o /app
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/aspnet:11.0
 COPY --from=build /app /app
 ENV PATH="/app:/app/host:${PATH}"
 # .NET collects the youngest generation every 64 MB in place of every 6: less CPU for a write under load, for some 50 MB.

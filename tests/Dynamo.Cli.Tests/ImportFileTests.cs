@@ -34,6 +34,11 @@ public sealed partial class ImportFileTests
     }
 
     [Fact]
+    public void A_delimiter_need_not_be_ASCII() => Assert.Equal(
+        Read("id,text\n1,a§b\u001f\n2,c", TextById),
+        Read("id§text\n1§\"a§b\u001f\"\n2§c", TextById with { Delimiter = "§" }));
+
+    [Fact]
     public void A_space_can_be_the_delimiter() =>
         Assert.Equal(Clean, Read([.. "id name\n007 Zoë\n8 a,b"u8], ById with { Delimiter = " " }));
 

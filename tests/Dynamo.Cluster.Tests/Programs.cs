@@ -20,7 +20,7 @@ internal static class Programs
 
     /// <summary>The built assembly of a sample.</summary>
     public static string Sample(string name, [CallerFilePath] string test = "") =>
-        Path.GetFullPath($"{test}/../../../samples/{name}/bin/{Configuration}/net10.0/{name}.dll");
+        Path.GetFullPath($"{test}/../../../samples/{name}/bin/{Configuration}/net11.0/{name}.dll");
 
     /// <summary>Processes of tests live for seconds: compiling their methods again, as for processes that live for months, would be half of their CPU.</summary>
     [ModuleInitializer]
@@ -38,5 +38,5 @@ internal static class Programs
     }
 
     private static string Built([CallerFilePath] string here = "") =>
-        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "Dynamo.Cli", "bin", Configuration, "net10.0"));
+        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "Dynamo.Cli", "bin", Configuration, "net11.0"));
 }

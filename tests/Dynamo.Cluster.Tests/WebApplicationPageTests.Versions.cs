@@ -71,7 +71,7 @@ public sealed partial class WebApplicationPageTests
         }
     }
 
-    private Task<string> SetUpAsync(string folder) => PasteAsync($"cd web/{folder} && bin/Debug/net10.0/shop set-up");
+    private Task<string> SetUpAsync(string folder) => PasteAsync($"cd web/{folder} && bin/Debug/net11.0/shop set-up");
 
     private async Task DropAsync(string command)
     {

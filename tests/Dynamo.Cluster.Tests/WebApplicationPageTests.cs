@@ -60,7 +60,7 @@ public sealed partial class WebApplicationPageTests : IDisposable
 
     private Process StartShop(string folder, string address)
     {
-        var command = $"cd web/{folder} && exec bin/Debug/net10.0/shop --urls http://{address} >../{folder}.log";
+        var command = $"cd web/{folder} && exec bin/Debug/net11.0/shop --urls http://{address} >../{folder}.log";
         _shops.Add(_dynamo.Start(["-c", command], "bash"));
         return _shops[^1];
     }

@@ -112,7 +112,7 @@ internal static class ModelCompiler
         await File.WriteAllTextAsync(folder.At("Models.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>annotations</Nullable>
                 <WarningLevel>0</WarningLevel>
