@@ -60,7 +60,7 @@ internal sealed class ClusterSearch(
     private ClusterSighting[] Seen => [.. _seen.Values.Select(entry => entry.Seen)];
 
     // Part of the chosen cluster's state has arrived, and must not be mixed with another's.
-    private bool IsCommitted => own.State.Members.Count > 1 || own.State.IsFounded;
+    private bool IsCommitted => own.State.IsFounded;
 
     /// <summary>Whether the node gossips with the peer at an address. Null: the peer is in this process.</summary>
     public bool Admits(NodeAddress? peer) => own.Id is not null || (_chosen is not null && (peer is null || _chosen.Lists(peer.Value)));

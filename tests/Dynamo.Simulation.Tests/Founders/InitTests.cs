@@ -3,6 +3,7 @@ using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
+using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.Disasters;
 using Dynamo.Simulation.Tests.World;
 
@@ -54,6 +55,34 @@ public sealed class InitTests
             });
         }
     }
+
+    [Fact]
+    public void Empty_nodes_wait_again_if_the_cluster_that_they_have_chosen_vanishes() => OwnThread.Run(() =>
+    {
+        using var cluster = new SimCluster(new SimWorld(1), new(Nodes: 3));
+        cluster.AwaitFounding();
+        var (empty, last) = (cluster.Nodes.Take(2).ToArray(), cluster.Nodes[2]);
+        var formerId = last.ClusterId;
+        foreach (var node in empty) cluster.Kill(node, losesTail: false);
+        foreach (var node in empty) node.Disk.Wipe();
+        var informed = new HashSet<SimProcess>();
+        cluster.World.Arrived += (at, message) =>
+        {
+            if (message is not ClusterDirectory directory || directory.Node != last.Id || !informed.Add(at)) return;
+            cluster.World.Network.Cut(at.Name, last.Id.Name);
+        };
+        foreach (var node in empty) cluster.Start(node);
+        cluster.World.RunFor(TimeSpan.FromSeconds(10));
+        Assert.All(empty, node => Assert.True(informed.Contains(node.Process) && node.ClusterId is null));
+
+        cluster.Kill(last, losesTail: false);
+        last.Disk.Wipe();
+        cluster.Start(last);
+        cluster.World.Network.Heal();
+        cluster.Init();
+
+        Assert.True(cluster.World.RunUntil(() => cluster.Nodes.All(node => node.ClusterId > formerId), Limit));
+    });
 
     [Theory]
     [InlineData(false, false)]
