@@ -137,7 +137,7 @@ internal static class FeedRules
         return FeedSetting.Of(isLocal ? noted : Math.Max(noted, own.Generation), own.RetentionMs);
     }
 
-    private static long BootstrapOf(ClusterState state) => new RollCalls(state).Bootstrap;
+    private static long BootstrapOf(ClusterState state) => FoundingIds.TimeOf(new RollCalls(state).Bootstrap);
 
     private static bool IsNews(ClusterState state, string bucket, FeedSetting theirs) =>
         SharedOf(state, bucket) is var own && own.Merge(theirs.Shared()) != own;

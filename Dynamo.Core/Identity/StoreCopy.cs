@@ -55,9 +55,9 @@ internal static class StoreCopy
         Entries = Without(copy.Entries, OfFormerId),
     };
 
-    /// <summary>A new id must be above this, whatever the clock says, because feeds and roll calls are ordered by it.</summary>
-    public static long LatestFounding(ClusterState copy) => copy.BucketTable.Feeds.Select(entry => entry.Feed.Generation)
-        .Append(copy.Header.FoundingId).Append(new RollCalls(copy).Stamp.Founding).Max();
+    /// <summary>A new founding must be later, whatever the clock says, because feeds and roll calls are ordered by it.</summary>
+    public static long LatestFoundingMs(ClusterState copy) => copy.BucketTable.Feeds.Select(entry => entry.Feed.Generation)
+        .Append(FoundingIds.TimeOf(copy.Header.FoundingId)).Append(FoundingIds.TimeOf(new RollCalls(copy).Stamp.Founding)).Max();
 
     private static TaggedEntries Without(TaggedEntries entries, IEnumerable<EntryTag> tags) =>
         tags.Aggregate(entries, (left, tag) => left.Without(tag));

@@ -18,7 +18,7 @@ internal readonly record struct RecentDeletes(long FromMs)
     public static RecentDeletes Of(ClusterState state, long nowMs, TimeSpan uptime, TimeSpan grace)
     {
         var unreapedMs = (long)Math.Max(uptime.TotalMilliseconds, grace.TotalMilliseconds);
-        return new(Math.Max(new RollCalls(state).Stamp.Founding, nowMs - unreapedMs));
+        return new(Math.Max(FoundingIds.TimeOf(new RollCalls(state).Stamp.Founding), nowMs - unreapedMs));
     }
 
     public bool Includes(VersionSet versions) => versions.IsDeleted && versions.LastWrite?.TimestampMs >= FromMs;

@@ -17,8 +17,7 @@ public sealed class TwoClustersTests : IAsyncLifetime
         RefreshInterval = TimeSpan.FromMilliseconds(100),
     };
 
-    // An id is the millisecond of a cluster's founding.
-    public async Task InitializeAsync() => _clusters = [await TestCluster.StartAsync(1), await TestCluster.StartAsync(1)];
+    public async Task InitializeAsync() => _clusters = await Task.WhenAll(TestCluster.StartAsync(1), TestCluster.StartAsync(1));
 
     public Task DisposeAsync() => Task.WhenAll(_clusters.Select(cluster => cluster.DisposeAsync().AsTask()));
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
@@ -36,7 +37,8 @@ internal static class InitCommand
         JsonLine.Print(json =>
         {
             json.WriteString("cluster", cluster.Name);
-            json.WriteNumber("id", cluster.Id);
+            // As a number it would lose digits in JavaScript.
+            json.WriteString("id", cluster.Id.ToString(CultureInfo.InvariantCulture));
             json.WriteBoolean("created", cluster.IsNew);
         });
     }

@@ -36,6 +36,22 @@ public sealed class InitTests
     });
 
     [Fact]
+    public void Clusters_that_are_founded_in_one_millisecond_have_different_ids()
+    {
+        long[] ids = [IdInWorld(1), IdInWorld(2)];
+
+        Assert.Equal(FoundingIds.TimeOf(ids[0]), FoundingIds.TimeOf(ids[1]));
+        Assert.NotEqual(ids[0], ids[1]);
+
+        static long IdInWorld(int seed) => OwnThread.Run(() =>
+        {
+            using var cluster = new SimCluster(new SimWorld(seed), new(Nodes: 1));
+            cluster.AwaitFounding();
+            return cluster.Nodes[0].ClusterId!.Value;
+        });
+    }
+
+    [Fact]
     public void A_crash_of_all_nodes_at_any_moment_of_init_gives_one_cluster_and_no_loss()
     {
         for (var ms = 0; ms < 120; ms += 4)
