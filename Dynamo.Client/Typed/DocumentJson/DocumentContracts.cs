@@ -24,7 +24,7 @@ internal sealed class DocumentContracts
             IncludeFields = true,
             IgnoreReadOnlyProperties = false,
             IgnoreReadOnlyFields = false,
-            TypeInfoResolver = new ReadOnlySetResolver(resolver).WithAddedModifier(Adjust),
+            TypeInfoResolver = resolver.WithAddedModifier(Adjust),
         };
         Options.MakeReadOnly();
     }

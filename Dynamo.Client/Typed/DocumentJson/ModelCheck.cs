@@ -7,8 +7,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace Dynamo.Client.Typed.DocumentJson;
 
 /// <summary>
-/// Refuses a model whose documents a read could not restore, whatever their values. It walks the members, elements and
-/// derived types, and stops at converters.
+/// Refuses a model whose documents a read could not restore, whatever their values. It walks the members, elements,
+/// derived types and union cases, and stops at converters.
 /// </summary>
 internal sealed class ModelCheck
 {
@@ -22,7 +22,8 @@ internal sealed class ModelCheck
         "populated, so each new instance must hold its own, empty one and return that from the getter. Or use init.";
 
     private const string LosesInitializer =
-        "a generated context drops the initializer of an init member that a document lacks. Use set or required.";
+        "a context that was generated for .NET 10 drops the initializer of an init member that a document lacks. Build it " +
+        "for .NET 11, or use set or required.";
 
     private const string JsonObjectExtension =
         "extension data in a JsonObject is written as invalid JSON. Use Dictionary<string, JsonElement>.";
@@ -112,6 +113,11 @@ internal sealed class ModelCheck
         if (!_visited.Add((type, isPopulated))) return;
         var contract = _contracts.Options.GetTypeInfo(type);
         if (contract.Kind == JsonTypeInfoKind.None) return;
+        if (contract.Kind == JsonTypeInfoKind.Union)
+        {
+            foreach (var unionCase in contract.UnionCases) Visit(unionCase.CaseType, isPopulated: false);
+            return;
+        }
 
         if (!isPopulated && CreationProblemOf(contract) is { } problem) _faults.Add((TypeNames.Of(type), problem));
         if (contract.PolymorphismOptions is { } polymorphism)

@@ -65,11 +65,13 @@ public sealed class DocumentCollectionTests
     }
 
     [Fact]
-    public void A_read_only_set_is_refused_if_the_options_preserve_references()
+    public void A_read_only_set_is_stored_if_the_options_preserve_references()
     {
         var options = new JsonSerializerOptions { ReferenceHandler = ReferenceHandler.Preserve };
 
-        Assert.Throws<NotSupportedException>(() => DynamoCodec.Document<IReadOnlySet<string>>(options));
+        var codec = DynamoCodec.Document<IReadOnlySet<string>>(options);
+
+        Assert.Equal(["a"], codec.Decode(codec.Encode(new HashSet<string> { "a" })));
     }
 
     [Theory]

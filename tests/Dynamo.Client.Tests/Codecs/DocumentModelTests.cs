@@ -58,10 +58,11 @@ public sealed partial class DocumentModelTests
     {
         AssertRefused<Item>("Item: an update would drop a discriminator");
         AssertRefused<Open>("Open.Other", "Dictionary<string, JsonElement>");
-
-        var refusal = Assert.Throws<NotSupportedException>(() => DynamoCodec.Document<User>(UserContext.Default.Options));
-        Assert.Contains("document. User.IsActive: a generated context", refusal.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_generated_context_keeps_the_initializer_of_a_member_that_a_document_lacks() =>
+        Assert.True(DynamoCodec.Document<User>(UserContext.Default.Options).Decode("""{"name":"Ada"}"""u8.ToArray()).IsActive);
 
     [Fact]
     public void A_constructor_parameter_cannot_be_derived() => AssertRefused<Summed>("Summed.Sum", "cannot be [Derived]");
