@@ -16,7 +16,9 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
     private readonly JsonTypeInfo<T> _readingContract;
     private readonly StateLayouts _layouts;
     private readonly bool _checksReads;
-    private readonly bool _mayRound;
+
+    // Leaves out the derived members. Null: the model has no type that rounds.
+    private readonly JsonTypeInfo<T>? _stateContract;
     private readonly ConcurrentDictionary<HashSet<Type>, DocumentCodec<T>> _variants =
         new(HashSet<Type>.CreateSetComparer());
 
@@ -25,7 +27,7 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
         var contracts = new DocumentContracts(JsonValues.WebOptions(given), typeof(DerivedAttribute));
         var model = ModelCheck.Run(typeof(T), contracts);
         _checksReads = model.HasPopulatedMembers;
-        _mayRound = model.HasBinaryFractions;
+        if (model.HasFractions) _stateContract = (JsonTypeInfo<T>)contracts.WithoutDerived().GetTypeInfo(typeof(T));
         _contract = (JsonTypeInfo<T>)contracts.Options.GetTypeInfo(typeof(T));
         _readingContract = (JsonTypeInfo<T>)CaseSensitiveNodes.ReadingOptions(contracts.Options).GetTypeInfo(typeof(T));
         _layouts = new StateLayouts(contracts.Options, comparedByJson: []);
@@ -36,7 +38,7 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
         _contract = original._contract;
         _readingContract = original._readingContract;
         _checksReads = original._checksReads;
-        _mayRound = original._mayRound;
+        _stateContract = original._stateContract;
         _layouts = new StateLayouts(_contract.Options, comparedByJson);
     }
 
@@ -94,12 +96,12 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
     /// <returns>Null: it would not.</returns>
     public string? WhyRounds(ReadOnlyMemory<byte> bytes)
     {
-        if (!_mayRound) return null;
-        var stored = JsonValues.Read(bytes.Span, (JsonTypeInfo<JsonElement>)_contract.Options.GetTypeInfo(typeof(JsonElement)));
-        return RoundedNumbers.In(stored, _contract)
-            .Select(found => $"the write would round the stored number {found.Number} at ${found.Path}: "
-                + "declare that member as a decimal, a long or a JsonElement")
-            .FirstOrDefault();
+        if (_stateContract is null) return null;
+        if (RoundedNumbers.FirstIn(JsonValues.WithoutBom(bytes.Span), Rewrite) is not { } number) return null;
+        return $"the write would round the stored number {number.Text} of the field '{number.Field}': "
+            + "give that member a type with more digits, or make it a JsonElement";
+
+        byte[] Rewrite() => JsonSerializer.SerializeToUtf8Bytes(Decode(bytes), _stateContract);
     }
 
     // Populating a collection runs its handlers, which may change another member. Writes refuse such a value, but

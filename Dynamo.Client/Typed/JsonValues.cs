@@ -40,6 +40,6 @@ internal static class JsonValues
     }
 
     // Some Windows tools write a BOM, which the serializer rejects.
-    private static ReadOnlySpan<byte> WithoutBom(ReadOnlySpan<byte> bytes) =>
+    public static ReadOnlySpan<byte> WithoutBom(ReadOnlySpan<byte> bytes) =>
         bytes is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : bytes;
 }

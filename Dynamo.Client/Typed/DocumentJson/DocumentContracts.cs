@@ -60,6 +60,16 @@ internal sealed class DocumentContracts
             || IgnoreConditionOf(member) == JsonIgnoreCondition.WhenReading;
     }
 
+    /// <summary>A copy of <see cref="Options"/> that writes no derived member, and any floating-point value.</summary>
+    public JsonSerializerOptions WithoutDerived() => new(Options)
+    {
+        NumberHandling = Options.NumberHandling | JsonNumberHandling.AllowNamedFloatingPointLiterals,
+        TypeInfoResolver = Options.TypeInfoResolver!.WithAddedModifier(contract =>
+        {
+            foreach (var property in contract.Properties.Where(IsDerived)) property.ShouldSerialize = static (_, _) => false;
+        }),
+    };
+
     // As in the serializer, an override does not inherit [JsonIgnore].
     private static JsonIgnoreCondition? IgnoreConditionOf(ICustomAttributeProvider? member) =>
         (member as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>(inherit: false)?.Condition;

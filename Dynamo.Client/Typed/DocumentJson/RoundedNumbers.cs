@@ -1,55 +1,64 @@
 using System.Globalization;
-using System.Numerics;
+using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
+using Dynamo.Core.Ring;
 
 namespace Dynamo.Client.Typed.DocumentJson;
 
-/// <summary>Finds the stored numbers that have more digits than their <c>double</c> or <c>float</c> member holds.</summary>
+/// <summary>Finds a number that a rewrite of a document rounds, by comparing the numbers of the two texts.</summary>
 internal static class RoundedNumbers
 {
-    /// <returns>The JSON path of each such number, with its text.</returns>
-    public static IEnumerable<(string Path, string Number)> In(JsonElement json, JsonTypeInfo contract) => json.ValueKind switch
-    {
-        JsonValueKind.Number when IsRounded(json, contract.Type) => [("", json.GetRawText())],
-        JsonValueKind.Array => json.EnumerateArray().SelectMany((element, index) =>
-            Beneath(element, contract.ElementType, contract).Select(found => ($"[{index}]{found.Path}", found.Number))),
-        JsonValueKind.Object =>
-            from field in json.EnumerateObject()
-            from found in Beneath(field.Value, TypeOf(field.Name, contract), contract)
-            select ($".{field.Name}{found.Path}", found.Number),
-        _ => [],
-    };
+    // Even a float keeps a number of so many characters.
+    private const int SafeLength = 6;
 
-    private static IEnumerable<(string Path, string Number)> Beneath(JsonElement json, Type? type, JsonTypeInfo owner) =>
-        type is null ? [] : In(json, owner.Options.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type));
+    private static readonly JsonReaderOptions Lenient =
+        new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip, MaxDepth = int.MaxValue };
 
-    /// <returns>Null: a read skips the field, or leaves it to a converter.</returns>
-    private static Type? TypeOf(string name, JsonTypeInfo owner)
+    /// <param name="stored">Valid JSON.</param>
+    /// <param name="rewrite">Reads and writes the document.</param>
+    /// <returns>Null: no stored number is replaced by a nearby one.</returns>
+    public static Number? FirstIn(ReadOnlySpan<byte> stored, Func<byte[]> rewrite)
     {
-        if (owner.Kind != JsonTypeInfoKind.Object) return owner.ElementType;
-        var derived = owner.PolymorphismOptions?.DerivedTypes.Select(type => owner.Options.GetTypeInfo(type.DerivedType)) ?? [];
-        var types =
-            from contract in derived.Prepend(owner)
-            from member in contract.Properties
-            where member.Name.Equals(name, StringComparison.OrdinalIgnoreCase) && member.CustomConverter is null
-            where member.Set is not null || member.AssociatedParameter is not null || DocumentContracts.IsPopulated(member, contract)
-            select member.PropertyType;
-        // Derived types may give one name several types.
-        return types.Distinct().ToArray() is [var only] ? only : null;
+        var before = NumbersIn(stored);
+        if (before.TrueForAll(number => number.Text.Length <= SafeLength)) return null;
+        var after = NumbersIn(rewrite());
+        var added = after.ExceptBy(before.Select(number => number.Value), number => number.Value).ToLookup(number => number.Single);
+        return before.ExceptBy(after.Select(number => number.Value), number => number.Value)
+            .FirstOrDefault(lost => added[lost.Single].Any() && !added[lost.Single].Any(next => IsSpellingOf(lost, next)));
     }
 
-    // Other programs print a binary number with its fewest digits, or with as many as any such number needs.
-    private static bool IsRounded(JsonElement number, Type type)
+    // Other programs may print a binary number with as many digits as any such number needs.
+    private static bool IsSpellingOf(Number stored, Number written)
     {
-        if (type == typeof(double)) return !IsPrinted(number, number.GetDouble(), "R", "G17");
-        if (type != typeof(float)) return false;
-        var single = number.GetSingle();
-        return !IsPrinted(number, single, "R", "G9") && !IsPrinted(number, (double)single, "R", "G17");
+        var invariant = CultureInfo.InvariantCulture;
+        string[] spellings =
+        [
+            double.Parse(written.Text, invariant).ToString("G17", invariant), written.Single.ToString("G9", invariant),
+            ((double)written.Single).ToString("R", invariant), ((double)written.Single).ToString("G17", invariant),
+        ];
+        return Array.Exists(spellings, spelling => SortKeyFormat.EncodeNumber(spelling) == stored.Value);
     }
 
-    private static bool IsPrinted<T>(JsonElement number, T value, params string[] formats)
-        where T : INumberBase<T> =>
-        T.IsFinite(value) && Array.Exists(formats, format =>
-            JsonElement.DeepEquals(number, JsonElement.Parse(value.ToString(format, CultureInfo.InvariantCulture))));
+    // A read also takes a number from a string.
+    private static List<Number> NumbersIn(ReadOnlySpan<byte> json)
+    {
+        var numbers = new List<Number>();
+        var reader = new Utf8JsonReader(json, Lenient);
+        ReadOnlySpan<byte> name = default;
+        while (reader.Read())
+        {
+            if (reader.TokenType == JsonTokenType.PropertyName) name = reader.ValueSpan;
+            if (reader.TokenType is not (JsonTokenType.Number or JsonTokenType.String)) continue;
+            if (!float.TryParse(reader.ValueSpan, NumberStyles.Float, CultureInfo.InvariantCulture, out var single)) continue;
+            var text = Encoding.UTF8.GetString(reader.ValueSpan);
+            if (SortKeyFormat.EncodeNumber(text) is { } value) numbers.Add(new(Encoding.UTF8.GetString(name), text, value, single));
+        }
+        return numbers;
+    }
+
+    /// <param name="Field">The name of the last field that begins before it.</param>
+    /// <param name="Text">As it is written.</param>
+    /// <param name="Value">The same for all spellings of the number.</param>
+    /// <param name="Single">The same for nearby numbers.</param>
+    public sealed record Number(string Field, string Text, string Value, float Single);
 }

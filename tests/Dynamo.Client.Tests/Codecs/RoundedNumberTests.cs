@@ -13,10 +13,13 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
     private DynamoBucket<Reading> Readings => node.Client.Bucket("readings", DynamoCodec.Document<Reading>());
 
     [Theory]
-    [InlineData("""{"level":9007199254740993}""", "9007199254740993 at $.level")]
-    [InlineData("""{"Level":0.1234567890123456789}""", "0.1234567890123456789 at $.Level")]
-    [InlineData("""{"samples":[1,null,0.123456789]}""", "0.123456789 at $.samples[2]")]
-    [InlineData("""{"parts":{"a":{"level":1e-400}}}""", "1e-400 at $.parts.a.level")]
+    [InlineData("""{"level":9007199254740993}""", "9007199254740993 of the field 'level'")]
+    [InlineData("""{"level":"9007199254740993"}""", "9007199254740993 of the field 'level'")]
+    [InlineData("""{"Level":0.1234567890123456789}""", "0.1234567890123456789 of the field 'Level'")]
+    [InlineData("""{"samples":[1,null,0.123456789]}""", "0.123456789 of the field 'samples'")]
+    [InlineData("""{"parts":{"a":{"level":1.0e-400}}}""", "1.0e-400 of the field 'level'")]
+    [InlineData("""{"cost":0.123456789012345678901234567891}""", "0.123456789012345678901234567891 of the field 'cost'")]
+    [InlineData("""{"gauge":{"$type":"analog","value":9007199254740993}}""", "9007199254740993 of the field 'value'")]
     public async Task An_update_that_would_round_a_number_is_refused(string stored, string place)
     {
         await node.Client.OverwriteAsync(new(_key, Readings.Name), Encoding.UTF8.GetBytes(stored));
@@ -33,6 +36,9 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
     [InlineData("\uFEFF{\"level\":2.500e3}")]
     [InlineData("""{"level":-0.0,"samples":[0.1,0.100000001,0.10000000149011612]}""")]
     [InlineData("""{"half":0.1234567890123456789,"other":0.1234567890123456789}""")]
+    [InlineData("""{"level":0.6,"half":0.30000000000000004}""")]
+    [InlineData("""{"level":0e99999999999}""")]
+    [InlineData("""{"gauge":{"$type":"digital","value":9007199254740993}}""")]
     public async Task Another_spelling_a_derived_member_and_an_unknown_field_are_no_loss(string stored)
     {
         await node.Client.OverwriteAsync(new(_key, Readings.Name), Encoding.UTF8.GetBytes(stored));
@@ -42,8 +48,24 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
 
     private static Reading Noted(Reading? reading) => reading! with { Note = "seen" };
 
+    [JsonDerivedType(typeof(Analog), "analog")]
+    [JsonDerivedType(typeof(Digital), "digital")]
+    private abstract record Gauge;
+
+    private sealed record Analog(double Value) : Gauge;
+
+    private sealed record Digital([property: JsonConverter(typeof(LongConverter))] long Value) : Gauge;
+
+    private sealed class LongConverter : JsonConverter<long>
+    {
+        public override long Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetInt64();
+
+        public override void Write(Utf8JsonWriter writer, long value, JsonSerializerOptions options) => writer.WriteNumberValue(value);
+    }
+
     private sealed record Reading(
-        string Note = "", double Level = 0, float?[]? Samples = null, Dictionary<string, Reading>? Parts = null)
+        string Note = "", double Level = 0, float?[]? Samples = null, Dictionary<string, Reading>? Parts = null,
+        decimal Cost = 0, Gauge? Gauge = null)
     {
         [Derived]
         public double Half => Level / 2;
