@@ -41,9 +41,13 @@ internal sealed partial record BlobFiles(IReadOnlyList<BlobFile> Files, long Tab
     private static partial Regex Line { get; }
 
     /// <param name="listing">The property rocksdb.sstables: the C API has no other list of blob files.</param>
+    /// <exception cref="InvalidDataException">A file's line is incomplete, so its garbage would stay unnoticed.</exception>
     public static BlobFiles Parse(string listing, long tableBytes)
     {
-        var files = Line.Matches(listing).Select(line =>
+        var lines = Line.Matches(listing);
+        if (lines.Count != listing.AsSpan().Count("blob_file_number:"))
+            throw new InvalidDataException("RocksDB's list of blob files is incomplete");
+        var files = lines.Select(line =>
             new BlobFile(Field(line, "number"), Field(line, "bytes"), Field(line, "garbage"))
             {
                 Records = Field(line, "records"),

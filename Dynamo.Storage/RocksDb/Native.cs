@@ -10,7 +10,7 @@ internal static unsafe partial class Native
 {
     private const string Library = "rocksdb";
 
-    private static readonly Lazy<nint> Loaded = new(() => NativeLibrary.Load(FileName, typeof(Native).Assembly, null));
+    private static readonly Lazy<nint> Loaded = new(Load);
 
     static Native() =>
         NativeLibrary.SetDllImportResolver(typeof(Native).Assembly, (name, _, _) => name == Library ? Loaded.Value : 0);
@@ -25,6 +25,21 @@ internal static unsafe partial class Native
         if (!NativeLibrary.TryGetExport(Loaded.Value, function, out var address)) return false;
         ((delegate* unmanaged<nint, void>)address)(db);
         return true;
+    }
+
+    private static nint Load()
+    {
+        if (OperatingSystem.IsLinux()) ShareSystemCppLibrary();
+        return NativeLibrary.Load(FileName, typeof(Native).Assembly, null);
+    }
+
+    // RocksDB has its own copy of libstdc++, whose locale ids the loader shares with the copy that .NET has loaded. Unless
+    // all other symbols come from that copy too, RocksDB's streams fail at the first number, and cut its texts short.
+    private static void ShareSystemCppLibrary()
+    {
+        const int Lazily = 0x1, Globally = 0x100;
+        if (!NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "dlopen", out var open)) return;
+        fixed (byte* name = "libstdc++.so.6"u8) ((delegate* unmanaged<byte*, int, nint>)open)(name, Lazily | Globally);
     }
 
     [LibraryImport(Library)] public static partial nint rocksdb_options_create();

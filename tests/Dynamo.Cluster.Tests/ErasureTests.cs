@@ -19,10 +19,15 @@ public sealed partial class ErasureTests : IDisposable
 
     public void Dispose() => _dynamo.Dispose();
 
-    [Theory]
-    [InlineData("rocksdb")]
-    [InlineData("sqlite")]
-    public async Task After_the_steps_no_file_of_any_node_has_the_value_or_the_term(string engine)
+    // Only a node's own process shows how it loads RocksDB, on which the list of blob files depends.
+    [Fact]
+    [Trait("Level", "Gate")]
+    public Task After_the_steps_no_file_of_RocksDB_has_the_value_or_the_term() => AssertErasedAsync("rocksdb");
+
+    [Fact]
+    public Task After_the_steps_no_file_of_SQLite_has_the_value_or_the_term() => AssertErasedAsync("sqlite");
+
+    private async Task AssertErasedAsync(string engine)
     {
         await RunAsync($"""
             '{_dynamo.Program}' up --nodes 3 --engine {engine} --detach --port {Cli.FreePorts(3)}

@@ -50,6 +50,21 @@ public sealed class ScrubTests : IDisposable
     }
 
     [Fact]
+    public async Task A_large_value_leaves_the_blob_file_that_it_shares_with_a_live_one()
+    {
+        _folder.Engine = "rocksdb";
+        using var store = _folder.Open();
+        var expected = new byte[2][];
+        await PutAsync(store, expected, [0, 1], key => [.. ValueOf(100_000, isMarked: key == 0), .. new byte[IBackend.MinBlobBytes]]);
+        await store.CompactAsync();
+        await PutAsync(store, expected, [0], _ => []);
+
+        await store.CompactAsync();
+
+        Assert.Empty(FilesWithMarker());
+    }
+
+    [Fact]
     public void Rows_that_are_put_and_deleted_during_a_rewrite_of_sqlite_stay_so()
     {
         Directory.CreateDirectory(_folder.Data);
