@@ -19,8 +19,10 @@ internal sealed class RollbackWatch(NodeId self, IStorageEngine engine, Rollback
     // The last commit that each peer has noted. A peer's first response tells what it knew before this node started.
     private readonly Dictionary<NodeId, long> _noted = former?._noted ?? [];
 
-    // A store that starts with a gap over all tokens refills anyway.
-    private Task? _marking = engine.Gaps.Ranges.SequenceEqual(StoreGaps.OfNewStore.Ranges) ? Task.CompletedTask : null;
+    // A store that starts with a gap over all tokens refills anyway. One in memory has no older copy, but in a test
+    // cluster it outlives its node, whose peers then remember later commits than the one at which it was opened.
+    private Task? _marking =
+        engine.IsVolatile || engine.Gaps.Ranges.SequenceEqual(StoreGaps.OfNewStore.Ranges) ? Task.CompletedTask : null;
 
     // A new store had no id, and must not inherit the commits of the node's earlier new stores.
     private StoreId OpenedAs => engine.OpenedAt.Store == default ? engine.Store : engine.OpenedAt.Store;

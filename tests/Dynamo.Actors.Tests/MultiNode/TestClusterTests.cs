@@ -34,6 +34,27 @@ public sealed class TestClusterTests : MultiNodeTest
     }
 
     [Fact]
+    public async Task A_restart_with_data_is_not_taken_for_a_rollback()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        var dynamo = await cluster.ConnectAsync();
+        var generations = Generations();
+
+        foreach (var node in cluster.Nodes)
+        {
+            await dynamo.OverwriteAsync("cart", "tea"u8.ToArray(), new(W: 3));
+            await cluster.CrashAsync(node);
+            await cluster.AwaitMembershipAsync();
+            await cluster.RestartAsync(node);
+        }
+        await cluster.AwaitConvergenceAsync();
+
+        Assert.Equal(generations, Generations());
+
+        long[] Generations() => [.. cluster.Nodes.Select(node => cluster.EngineOf(node).Gaps.Generation)];
+    }
+
+    [Fact]
     public async Task Stock_Akka_keeps_data_through_join_crash_hints_and_leave()
     {
         await using var cluster = await TestCluster.StartAsync(3, Stock);
