@@ -24,6 +24,7 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
             Separator = standIn.Delimiter,
             Mode = hasQuoting ? CsvMode.Rfc4180 : CsvMode.NoEscape,
             HasHeader = false,
+            DetectSeparatorHint = false,
             TrimWhitespace = trims && delimiter != " ",
             WhitespaceCharacters = " ",
             SkipEmptyLines = false,

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Dynamo.Backup;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
@@ -199,7 +200,7 @@ internal static class BackupCommand
         json.WriteStrings("missing", backup.Missing);
         json.WriteBoolean("mayLackWrites", backup.MayLackWrites);
         json.WriteStrings("doubts", backup.Doubts.Select(doubt => doubt.Text));
-        json.WriteNumber("founding", backup.Founding);
+        json.WriteString("founding", backup.Founding.ToString(CultureInfo.InvariantCulture));
         json.WriteBoolean("salvage", backup.IsSalvage);
     }
 }
