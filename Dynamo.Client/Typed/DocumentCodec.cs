@@ -14,11 +14,10 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
 
     private readonly JsonTypeInfo<T> _contract;
     private readonly JsonTypeInfo<T> _readingContract;
+    private readonly Lazy<JsonTypeInfo<T>> _withoutDerived;
     private readonly StateLayouts _layouts;
     private readonly bool _checksReads;
-
-    // Leaves out the derived members. Null: the model has no type that rounds.
-    private readonly JsonTypeInfo<T>? _stateContract;
+    private readonly bool _mayRound;
     private readonly ConcurrentDictionary<HashSet<Type>, DocumentCodec<T>> _variants =
         new(HashSet<Type>.CreateSetComparer());
 
@@ -27,7 +26,8 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
         var contracts = new DocumentContracts(JsonValues.WebOptions(given), typeof(DerivedAttribute));
         var model = ModelCheck.Run(typeof(T), contracts);
         _checksReads = model.HasPopulatedMembers;
-        if (model.HasFractions) _stateContract = (JsonTypeInfo<T>)contracts.WithoutDerived().GetTypeInfo(typeof(T));
+        _mayRound = model.HasFractions;
+        _withoutDerived = new(() => (JsonTypeInfo<T>)contracts.WithoutDerived().GetTypeInfo(typeof(T)));
         _contract = (JsonTypeInfo<T>)contracts.Options.GetTypeInfo(typeof(T));
         _readingContract = (JsonTypeInfo<T>)CaseSensitiveNodes.ReadingOptions(contracts.Options).GetTypeInfo(typeof(T));
         _layouts = new StateLayouts(contracts.Options, comparedByJson: []);
@@ -38,7 +38,8 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
         _contract = original._contract;
         _readingContract = original._readingContract;
         _checksReads = original._checksReads;
-        _stateContract = original._stateContract;
+        _mayRound = original._mayRound;
+        _withoutDerived = original._withoutDerived;
         _layouts = new StateLayouts(_contract.Options, comparedByJson);
     }
 
@@ -96,23 +97,24 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
     /// <returns>Null: it would not.</returns>
     public string? WhyRounds(ReadOnlyMemory<byte> bytes)
     {
-        if (_stateContract is null) return null;
+        if (!_mayRound) return null;
         if (RoundedNumbers.FirstIn(JsonValues.WithoutBom(bytes.Span), Rewrite) is not { } number) return null;
         return $"the write would round the stored number {number.Text} of the field '{number.Field}': "
             + "give that member a type with more digits, or make it a JsonElement";
 
-        byte[] Rewrite() => JsonSerializer.SerializeToUtf8Bytes(Decode(bytes), _stateContract);
+        byte[] Rewrite() => StateOf(Decode(bytes));
     }
 
     // Populating a collection runs its handlers, which may change another member. Writes refuse such a value, but
     // another codec may have stored it.
     private StateDifference? ChangeByRead(T value)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(value, _contract);
-        var copy = Read(json);
-        var isStable = JsonSerializer.SerializeToUtf8Bytes(copy, _contract).AsSpan().SequenceEqual(json);
-        return isStable ? null : StateComparer.Compare(value, copy, _layouts);
+        var json = StateOf(value);
+        var copy = JsonSerializer.Deserialize(json, _withoutDerived.Value)!;
+        return StateOf(copy).AsSpan().SequenceEqual(json) ? null : StateComparer.Compare(value, copy, _layouts);
     }
+
+    private byte[] StateOf(T value) => JsonSerializer.SerializeToUtf8Bytes(value, _withoutDerived.Value);
 
     private T Read(byte[] json) =>
         JsonSerializer.Deserialize(json, _readingContract) ?? throw JsonValues.NullValue(typeof(T));

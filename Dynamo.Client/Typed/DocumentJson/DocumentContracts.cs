@@ -66,7 +66,7 @@ internal sealed class DocumentContracts
         NumberHandling = Options.NumberHandling | JsonNumberHandling.AllowNamedFloatingPointLiterals,
         TypeInfoResolver = Options.TypeInfoResolver!.WithAddedModifier(contract =>
         {
-            foreach (var property in contract.Properties.Where(IsDerived)) property.ShouldSerialize = static (_, _) => false;
+            foreach (var property in contract.Properties.Where(IsDerived)) property.Get = null;
         }),
     };
 

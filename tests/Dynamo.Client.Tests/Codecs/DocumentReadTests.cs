@@ -152,6 +152,9 @@ public sealed class DocumentReadTests
         public int Changes { get; private set; }
 
         public ObservableCollection<string> Lines { get; } = [];
+
+        [Derived]
+        public string First => Lines[0];
     }
 
     [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
