@@ -93,12 +93,12 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
             "that, receive the collection in the constructor, and subscribe there.");
     }
 
-    /// <summary>Says why a rewrite of this document, which <see cref="Decode"/> has read, would change a number.</summary>
+    /// <summary>Says why an update of a stored document, which <see cref="Decode"/> has read, would round a number.</summary>
     /// <returns>Null: it would not.</returns>
-    public string? WhyRounds(ReadOnlyMemory<byte> bytes)
+    public string? WhyRounds(ReadOnlyMemory<byte> bytes, ReadOnlyMemory<byte> written)
     {
         if (!_mayRound) return null;
-        if (RoundedNumbers.FirstIn(JsonValues.WithoutBom(bytes.Span), Rewrite) is not { } number) return null;
+        if (RoundedNumbers.FirstIn(JsonValues.WithoutBom(bytes.Span), written.Span, Rewrite) is not { } number) return null;
         return $"the write would round the stored number {number.Text} of the field '{number.Field}': "
             + "give that member a type with more digits, or make it a JsonElement";
 

@@ -15,16 +15,20 @@ internal static class RoundedNumbers
         new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip, MaxDepth = int.MaxValue };
 
     /// <param name="stored">Valid JSON.</param>
-    /// <param name="rewrite">Reads and writes the document.</param>
+    /// <param name="written">The document after an update, which may have replaced the number on purpose.</param>
+    /// <param name="rewrite">Reads and writes the stored document without a change.</param>
     /// <returns>Null: no stored number is replaced by a nearby one.</returns>
-    public static Number? FirstIn(ReadOnlySpan<byte> stored, Func<byte[]> rewrite)
+    public static Number? FirstIn(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> written, Func<byte[]> rewrite)
     {
         var before = NumbersIn(stored);
         if (before.TrueForAll(number => number.Text.Length <= SafeLength)) return null;
         var after = NumbersIn(rewrite());
-        var added = after.ExceptBy(before.Select(number => number.Value), number => number.Value).ToLookup(number => number.Single);
+        var added = after.ExceptBy(before.Select(number => number.Value), number => number.Value).ToList();
+        if (added.Count == 0) return null;
+        var kept = added.IntersectBy(NumbersIn(written).Select(number => number.Value), number => number.Value)
+            .ToLookup(number => number.Single);
         return before.ExceptBy(after.Select(number => number.Value), number => number.Value)
-            .FirstOrDefault(lost => added[lost.Single].Any() && !added[lost.Single].Any(next => IsSpellingOf(lost, next)));
+            .FirstOrDefault(lost => kept[lost.Single].Any() && !kept[lost.Single].Any(next => IsSpellingOf(lost, next)));
     }
 
     // Other programs may print a binary number with as many digits as any such number needs.

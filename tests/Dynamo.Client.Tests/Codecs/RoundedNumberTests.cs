@@ -46,6 +46,14 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
         Assert.Equal("seen", (await Readings.UpdateAsync(_key, Noted)).Value!.Note);
     }
 
+    [Fact]
+    public async Task An_update_may_replace_such_a_number()
+    {
+        await node.Client.OverwriteAsync(new(_key, Readings.Name), """{"level":9007199254740993}"""u8.ToArray());
+
+        Assert.Equal(2, (await Readings.UpdateAsync(_key, reading => reading! with { Level = 2 })).Value!.Level);
+    }
+
     private static Reading Noted(Reading? reading) => reading! with { Note = "seen" };
 
     [JsonDerivedType(typeof(Analog), "analog")]
