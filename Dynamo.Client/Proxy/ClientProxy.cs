@@ -117,7 +117,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             case Due.Sweep: OnSweep(); break;
             case Due.Hedge: OnHedge(); break;
             case Due.Contacts: LookForContacts(); break;
-            case Due.Choice: _cluster.AskEachContact(); break;
+            case Due.Choice: _cluster.AskForChoice(); break;
             case Due.Refresh: _cluster.AskDirectory(Now); break;
             case ClusterDirectory directory: OnDirectory(directory); break;
             case DirectoryUnchanged unchanged: OnUnchanged(unchanged, _cluster.AddressOf(Sender.Path.Address)); break;

@@ -43,7 +43,7 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     /// <inheritdoc cref="HomeCluster.Conflict"/>
     public string? Conflict => _home.Conflict;
 
-    /// <summary>A contact has responded, and the choice of a cluster waits for the others.</summary>
+    /// <summary>A contact has responded, and the choice of a cluster waits for the others, or for the home cluster.</summary>
     public bool IsUndecided { get; private set; }
 
     /// <summary>Whether <see cref="LookForContacts"/>, which opens sockets of its own, can work.</summary>
@@ -66,7 +66,13 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         AskEachContact();
     }
 
-    public void AskEachContact()
+    /// <summary>Asks again for the choice of a cluster, unless the home cluster has responded meanwhile.</summary>
+    public void AskForChoice()
+    {
+        if (_home.Home is null || _home.HasRival) AskEachContact();
+    }
+
+    private void AskEachContact()
     {
         foreach (var contact in Contacts) Ask(contact);
     }
@@ -114,7 +120,7 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         var (seen, conflict) = (new ClusterSighting(directory.ClusterName, directory.Node, directory.State), Conflict);
         // A node's own client is in that node's cluster.
         var verdict = _home.Judge(seen, IsInsideContact ? [seen.Source] : Contacts, now);
-        IsUndecided = verdict == SightingVerdict.Undecided;
+        IsUndecided = verdict == SightingVerdict.Undecided || _home.AwaitsHome(now);
         if (Conflict is not null && Conflict != conflict) _log.MixedContacts(Conflict);
         if (verdict == SightingVerdict.NewRival) AskAllMembers(now);
         var isUsed = verdict is SightingVerdict.Home or SightingVerdict.Successor

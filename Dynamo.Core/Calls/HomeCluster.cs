@@ -35,6 +35,12 @@ internal sealed class HomeCluster(TimeSpan timeout)
     /// <summary>Why the client has no cluster although its contacts respond, or null.</summary>
     public string? Conflict { get; private set; }
 
+    /// <summary>Another cluster has responded since the home cluster last did.</summary>
+    public bool HasRival => Home is not null && _rivals.Count > 0;
+
+    /// <summary>The home cluster still has time to respond beside a rival, which must then be asked again.</summary>
+    public bool AwaitsHome(TimeSpan now) => HasRival && _rivals.Values.Any(rival => now - rival.Since < timeout);
+
     /// <summary>Whether a node at the address has ever responded as one of the home cluster.</summary>
     public bool HasResponded(NodeAddress address) => _responded.Contains(address);
 

@@ -67,6 +67,17 @@ public sealed class HomeClusterTests
         }
     }
 
+    [Fact]
+    public void A_rival_is_awaited_until_the_timeout_or_a_member_s_response()
+    {
+        See(Production, 'a');
+        See(Clusters.Of(2, "abc"), 'c', 1);
+        Assert.Equal([true, false], [_home.AwaitsHome(TimeSpan.FromSeconds(1.9)), _home.AwaitsHome(TimeSpan.FromSeconds(2))]);
+
+        _home.Responded(Clusters.MemberAt('a').Address);
+        Assert.False(_home.HasRival);
+    }
+
     private SightingVerdict See(ClusterState state, char node, double seconds = 0, string name = "c")
     {
         var seen = new ClusterSighting(name, new($"{node}"), state);
