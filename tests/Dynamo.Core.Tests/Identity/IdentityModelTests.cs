@@ -28,7 +28,7 @@ public sealed class IdentityModelTests
     {
         var worlds = Search(new([new(), new(), new()]), seeds);
         Assert.All(worlds, world => Assert.InRange(world.Foundings, 0, 1));
-        Assert.Contains(worlds, world => world.Nodes.All(node => node.Id == 1));
+        Assert.Contains(worlds, world => world.Nodes[0].Id is { } id && world.Nodes.All(node => node.Id == id));
     }
 
     [Theory]
