@@ -375,7 +375,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private void OnDirectory(ClusterDirectory directory)
     {
-        var isFirst = _cluster.Directory is null;
+        var former = _cluster.Directory;
         var isUsed = _cluster.TryUse(directory, Now);
         if (directory.State.Members.TryGetValue(directory.Node, out var source)) ReleaseFor(source.Address);
         if (_cluster.IsUndecided && !Timers.IsTimerActive("choice")) Timers.StartSingleTimer("choice", Due.Choice, ChoiceInterval);
@@ -384,9 +384,16 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _completions.Directory = directory;
         if (_cluster.IsInsideContact) _router.Home = _router.NodeAt(_options.Contacts[0]);
         RefreshEvery(DirectoryQuestions.IntervalFor(directory.State, _options.RefreshInterval));
-        if (isFirst) _completions.Connected();
+        if (former is null) _completions.Connected();
+        else if (former.State.Header.FoundingId != directory.State.Header.FoundingId) EndPauses();
         _queue.Open(Now);
         _log.Debug("node {0} sent the directory: {1} members, ring epoch {2}", directory.Node, directory.State.Members.Count, directory.State.Ring.Epoch);
+    }
+
+    private void EndPauses()
+    {
+        foreach (var call in _calls.All)
+            if (call.IsInFlight) call.Route.EndPause(Now);
     }
 
     private void RefreshEvery(TimeSpan interval)

@@ -120,6 +120,12 @@ internal sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, Tim
         if (_deadline < now + (2 * attemptTimeout)) _deadline = now + (2 * attemptTimeout);
     }
 
+    /// <summary>The client has another cluster now, whose nodes may serve a request that none could.</summary>
+    internal void EndPause(TimeSpan now)
+    {
+        if (_isPaused) _attemptDeadline = now;
+    }
+
     private CallStep.Send Send(NodeId node, TimeSpan now) => new(node, TimeForNode(_deadline, now), IsAgain: isWrite && _open > 1);
 
     // No node could be reached, or none of them serves yet: they have just started, say.

@@ -37,7 +37,7 @@ internal sealed class DirectoryQuestions(Random random, ImmutableArray<NodeAddre
 
     /// <summary>
     /// Starts a question: to a member that answers, and through the contacts too if none is known or the last question went unanswered. While the view in use is
-    /// that of a node that sees few others, and rarely besides, one more node is asked.
+    /// that of a node that sees few others, and rarely besides, one more node is asked. While no member responds, several are.
     /// </summary>
     public (bool ByContacts, ImmutableArray<NodeAddress> Nodes) Ask(Router router, TimeSpan now)
     {
@@ -54,6 +54,7 @@ internal sealed class DirectoryQuestions(Random random, ImmutableArray<NodeAddre
             router.Reach.Asked(member.Id, now);
             one = [member.Address];
         }
+        if (wasUnanswered && router.IsAlone) return (byContacts, [.. one, .. Others(router, AfterFailure, one)]);
         return (byContacts, [.. one, .. Others(router, IsTimeForAnother(router) ? 1 : 0, one)]);
     }
 

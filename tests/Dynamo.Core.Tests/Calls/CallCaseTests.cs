@@ -87,6 +87,7 @@ public sealed class CallCaseTests
             case ["get"]: break;
             case ["put"]: _isPut = true; break;
             case ["put", "resent"]: (_isPut, _isResent) = (true, true); break;
+            case ["moved"]: _call!.EndPause(_now); break;
             case ["another"]: _call = null; break;
             case ["n", var n]: _n = int.Parse(n); break;
             case ["in-flight", var requests]: _inFlight = int.Parse(requests); break;

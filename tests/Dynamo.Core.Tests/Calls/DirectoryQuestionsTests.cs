@@ -28,15 +28,28 @@ public sealed class DirectoryQuestionsTests
     public void After_an_unanswered_request_the_contacts_are_asked_again_beside_a_member()
     {
         Know(members: 1);
+        _router.Reach.Heard(Node(1));
         Assert.False(_questions.Ask(_router, default).ByContacts);
         AssertAsked(byContacts: true, [Address], _questions.Ask(_router, Later));
+    }
+
+    [Fact]
+    public void While_no_member_responds_several_nodes_are_asked_at_once()
+    {
+        Know(members: 9);
+        Assert.Single(_questions.Ask(_router, default).Nodes);
+        Assert.Equal(1 + DirectoryQuestions.AfterFailure, _questions.Ask(_router, Later).Nodes.Distinct().Count());
     }
 
     [Fact]
     public void When_all_members_are_believed_down_the_contacts_are_asked_and_any_node()
     {
         Know(members: 1, down: [1]);
-        var asked = Repeat(() => _questions.Ask(_router, default), Enough);
+        var asked = Repeat(() =>
+        {
+            _questions.Answered();
+            return _questions.Ask(_router, default);
+        }, Enough);
         Assert.All(asked, a => Assert.True(a.ByContacts));
         Assert.All(asked, a => Assert.Single(a.Nodes));
         Assert.Equal([Contact, Address], asked.SelectMany(a => a.Nodes).Distinct().OrderBy(a => a.Host));
