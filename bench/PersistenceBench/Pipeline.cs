@@ -36,7 +36,8 @@ internal static class Pipeline
             if (number == count) done.SetResult();
         });
         for (var i = 0; i < count; i++) actor.Tell(value);
-        await done.Task;
+        await Task.WhenAny(done.Task, actor.WatchAsync());
+        if (!done.Task.IsCompleted) throw new IOException($"the journal '{plugin}' has failed a write of {count} events");
         system.Stop(actor);
         return count / clock.Elapsed.TotalSeconds;
     }
