@@ -20,8 +20,8 @@ internal static class RoundedNumbers
     /// <returns>Null: no stored number is replaced by a nearby one.</returns>
     public static Number? FirstIn(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> written, Func<byte[]> rewrite)
     {
+        if (NumbersIn(stored, minLength: SafeLength + 1).Count == 0) return null;
         var before = NumbersIn(stored);
-        if (before.TrueForAll(number => number.Text.Length <= SafeLength)) return null;
         var after = NumbersIn(rewrite());
         var added = after.ExceptBy(before.Select(number => number.Value), number => number.Value).ToList();
         if (added.Count == 0) return null;
@@ -44,7 +44,7 @@ internal static class RoundedNumbers
     }
 
     // A read also takes a number from a string.
-    private static List<Number> NumbersIn(ReadOnlySpan<byte> json)
+    private static List<Number> NumbersIn(ReadOnlySpan<byte> json, int minLength = 1)
     {
         var numbers = new List<Number>();
         var reader = new Utf8JsonReader(json, Lenient);
@@ -53,6 +53,7 @@ internal static class RoundedNumbers
         {
             if (reader.TokenType == JsonTokenType.PropertyName) name = reader.ValueSpan;
             if (reader.TokenType is not (JsonTokenType.Number or JsonTokenType.String)) continue;
+            if (reader.ValueSpan.Length < minLength) continue;
             if (!float.TryParse(reader.ValueSpan, NumberStyles.Float, CultureInfo.InvariantCulture, out var single)) continue;
             var text = Encoding.UTF8.GetString(reader.ValueSpan);
             if (SortKeyFormat.EncodeNumber(text) is { } value) numbers.Add(new(Encoding.UTF8.GetString(name), text, value, single));
