@@ -326,8 +326,7 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         }
         if (delta.Difference.Members.GetValueOrDefault(_own.Self.Id) is { } known) HearOwnIncarnation(known.Incarnation);
         var difference = _names.WithoutNamesake(delta.Difference);
-        // Two waiting nodes have nothing to exchange. The cluster that both have chosen may yet vanish.
-        if (!_own.State.IsFounded && !difference.IsFounded && difference.Members.Count > 0) return;
+        if (Joining.AreBothWaiting(_own.State, difference)) return;
         _own.Change(_store.Merge(delta.From.Node, difference));
         if (_life.IsServing && _own is { IsStoreOld: false, Id: not null } && !delta.Difference.Entries.IsEmpty) _rollCalls.Step();
     }

@@ -18,6 +18,7 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
     {
         // A bad row has left a quote open, so a later row with a quote may be the rest of its cell.
         var isQuoteOpen = false;
+        var trimsSpaces = trims && delimiter != " ";
         var standIn = new AsciiDelimiter(reader, delimiter[0]);
         var options = new CsvReaderOptions
         {
@@ -25,7 +26,7 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
             Mode = hasQuoting ? CsvMode.Rfc4180 : CsvMode.NoEscape,
             HasHeader = false,
             DetectSeparatorHint = false,
-            TrimWhitespace = trims && delimiter != " ",
+            TrimWhitespace = trimsSpaces,
             WhitespaceCharacters = " ",
             SkipEmptyLines = false,
             TrackLineNumbers = true,
@@ -34,7 +35,7 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
         while (parser.Read())
         {
             var text = standIn.Restore(parser.Current.ToString());
-            var quotes = hasQuoting ? CsvQuotes.In(text, delimiter, trims && delimiter != " ") : QuoteUse.Regular;
+            var quotes = hasQuoting ? CsvQuotes.In(text, delimiter, trimsSpaces) : QuoteUse.Regular;
             var isBad = quotes == QuoteUse.Bad || (isQuoteOpen && quotes == QuoteUse.Inner);
             if (isBad && int.IsOddInteger(text.AsSpan().Count('"'))) isQuoteOpen = !isQuoteOpen;
             var cells = isBad ? [] : Array.ConvertAll(parser.Current.ToArray(), standIn.Restore);

@@ -20,6 +20,11 @@ internal sealed record Joining(
 
     public NodeAddress[] OtherSeeds => [.. Seeds.Where(seed => seed != Address).Distinct()];
 
+    /// <summary>Two waiting nodes exchange nothing, because the cluster that both have chosen may yet vanish.</summary>
+    /// <param name="difference">What the peer has sent.</param>
+    public static bool AreBothWaiting(ClusterState own, ClusterState difference) =>
+        !own.IsFounded && !difference.IsFounded && difference.Members.Count > 0;
+
     /// <summary>A caller may be of any cluster, so it counts only if no seed can know better.</summary>
     public bool HeedsCallers(IReadOnlyCollection<ClusterSighting> seen) =>
         OtherSeeds.All(seed => seen.Any(one => one.Source == seed && !one.IsFormed));
