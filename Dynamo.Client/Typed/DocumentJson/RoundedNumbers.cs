@@ -5,11 +5,14 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Client.Typed.DocumentJson;
 
-/// <summary>Finds a number that a rewrite of a document rounds, by comparing the numbers of the two texts.</summary>
+/// <summary>Finds a number that a rewrite of a document rounds, by comparing the two texts field by field.</summary>
 internal static class RoundedNumbers
 {
     // Even a float keeps a number of so many characters.
     private const int SafeLength = 6;
+
+    // No name has it unescaped.
+    private const char Separator = '\n';
 
     private static readonly JsonReaderOptions Lenient =
         new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip, MaxDepth = int.MaxValue };
@@ -20,16 +23,27 @@ internal static class RoundedNumbers
     /// <returns>Null: no stored number is replaced by a nearby one.</returns>
     public static Number? FirstIn(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> written, Func<byte[]> rewrite)
     {
-        if (NumbersIn(stored, minLength: SafeLength + 1).Count == 0) return null;
-        var before = NumbersIn(stored);
-        var after = NumbersIn(rewrite());
-        var added = after.ExceptBy(before.Select(number => number.Value), number => number.Value).ToList();
-        if (added.Count == 0) return null;
-        var kept = added.IntersectBy(NumbersIn(written).Select(number => number.Value), number => number.Value)
-            .ToLookup(number => number.Single);
-        return before.ExceptBy(after.Select(number => number.Value), number => number.Value)
-            .FirstOrDefault(lost => kept[lost.Single].Any() && !kept[lost.Single].Any(next => IsSpellingOf(lost, next)));
+        if (!HasLongNumber(stored)) return null;
+        var (storedNumbers, rewrittenNumbers) = (NumbersIn(stored), NumbersIn(rewrite()));
+        var sharedPaths = storedNumbers.Select(number => number.Path).ToHashSet();
+        sharedPaths.IntersectWith(rewrittenNumbers.Select(number => number.Path));
+        var (before, after) = (BySlot(storedNumbers, sharedPaths), BySlot(rewrittenNumbers, sharedPaths));
+        var updated = BySlot(NumbersIn(written), sharedPaths);
+        var added = after.Where(entry => !before.ContainsKey(entry.Key) && updated.ContainsKey(entry.Key))
+            .ToLookup(entry => (entry.Key.Path, entry.Value.Single), entry => entry.Value);
+        foreach (var (slot, lost) in before.Where(entry => !after.ContainsKey(entry.Key)))
+        {
+            var nearby = added[(slot.Path, lost.Single)];
+            if (nearby.Any() && !nearby.Any(next => IsSpellingOf(lost, next))) return lost;
+        }
+        return null;
     }
+
+    // A rewrite may spell a name in another way, so the paths that only one text has count as one.
+    private static Dictionary<Slot, Number> BySlot(List<Number> numbers, HashSet<string> sharedPaths) => numbers
+        .GroupBy(number => (Path: sharedPaths.Contains(number.Path) ? number.Path : "", number.Value))
+        .SelectMany(same => same.Select((number, i) => (new Slot(same.Key.Path, same.Key.Value, i), number)))
+        .ToDictionary();
 
     // Other programs may print a binary number with as many digits as any such number needs.
     private static bool IsSpellingOf(Number stored, Number written)
@@ -43,27 +57,48 @@ internal static class RoundedNumbers
         return Array.Exists(spellings, spelling => SortKeyFormat.EncodeNumber(spelling) == stored.Value);
     }
 
-    // A read also takes a number from a string.
-    private static List<Number> NumbersIn(ReadOnlySpan<byte> json, int minLength = 1)
+    private static bool HasLongNumber(ReadOnlySpan<byte> json)
+    {
+        var reader = new Utf8JsonReader(json, Lenient);
+        while (reader.Read())
+            if (reader.ValueSpan.Length > SafeLength && SingleAt(reader) is not null) return true;
+        return false;
+    }
+
+    // A collection may change its order, so a path has no index, and no key that is a number.
+    private static List<Number> NumbersIn(ReadOnlySpan<byte> json)
     {
         var numbers = new List<Number>();
         var reader = new Utf8JsonReader(json, Lenient);
-        ReadOnlySpan<byte> name = default;
+        var parents = new Stack<string>();
+        var path = "";
         while (reader.Read())
         {
-            if (reader.TokenType == JsonTokenType.PropertyName) name = reader.ValueSpan;
-            if (reader.TokenType is not (JsonTokenType.Number or JsonTokenType.String)) continue;
-            if (reader.ValueSpan.Length < minLength) continue;
-            if (!float.TryParse(reader.ValueSpan, NumberStyles.Float, CultureInfo.InvariantCulture, out var single)) continue;
+            var single = SingleAt(reader);
+            if (reader.TokenType == JsonTokenType.StartObject) parents.Push(path);
+            if (reader.TokenType == JsonTokenType.EndObject) path = parents.Pop();
+            if (reader.TokenType == JsonTokenType.PropertyName)
+                path = single is null ? parents.Peek() + Separator + Encoding.UTF8.GetString(reader.ValueSpan) : parents.Peek();
+            if (single is null) continue;
             var text = Encoding.UTF8.GetString(reader.ValueSpan);
-            if (SortKeyFormat.EncodeNumber(text) is { } value) numbers.Add(new(Encoding.UTF8.GetString(name), text, value, single));
+            if (SortKeyFormat.EncodeNumber(text) is not { } value) continue;
+            var field = path[(path.LastIndexOf(Separator) + 1)..];
+            numbers.Add(new(field, path.ToUpperInvariant(), text, value, single.Value));
         }
         return numbers;
     }
 
-    /// <param name="Field">The name of the last field that begins before it.</param>
+    // A read also takes a number from a string, or from the key of a dictionary.
+    private static float? SingleAt(in Utf8JsonReader reader) =>
+        float.TryParse(reader.ValueSpan, NumberStyles.Float, CultureInfo.InvariantCulture, out var single) ? single : null;
+
+    /// <param name="Field">The name of the innermost field that has it.</param>
+    /// <param name="Path">The names of all fields that have it, in upper case.</param>
     /// <param name="Text">As it is written.</param>
     /// <param name="Value">The same for all spellings of the number.</param>
     /// <param name="Single">The same for nearby numbers.</param>
-    public sealed record Number(string Field, string Text, string Value, float Single);
+    public sealed record Number(string Field, string Path, string Text, string Value, float Single);
+
+    /// <summary>Identifies a number across the texts. Equal numbers at one path are counted from 0.</summary>
+    private readonly record struct Slot(string Path, string Value, int Occurrence);
 }

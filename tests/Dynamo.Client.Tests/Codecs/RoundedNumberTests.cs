@@ -20,6 +20,11 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
     [InlineData("""{"parts":{"a":{"level":1.0e-400}}}""", "1.0e-400 of the field 'level'")]
     [InlineData("""{"cost":0.123456789012345678901234567891}""", "0.123456789012345678901234567891 of the field 'cost'")]
     [InlineData("""{"gauge":{"$type":"analog","value":9007199254740993}}""", "9007199254740993 of the field 'value'")]
+    [InlineData("""{"level":9007199254740993,"note":"9007199254740993"}""", "9007199254740993 of the field 'level'")]
+    [InlineData("""{"level":1.00000000000000000001,"cost":1}""", "1.00000000000000000001 of the field 'level'")]
+    [InlineData("""{"samples":[20,20.0000005]}""", "20.0000005 of the field 'samples'")]
+    [InlineData("""{"parts":{"\u0061":{"level":9007199254740993}}}""", "9007199254740993 of the field 'level'")]
+    [InlineData("""{"counts":{"9007199254740993":1}}""", "9007199254740993 of the field 'counts'")]
     public async Task An_update_that_would_round_a_number_is_refused(string stored, string place)
     {
         await node.Client.OverwriteAsync(new(_key, Readings.Name), Encoding.UTF8.GetBytes(stored));
@@ -46,12 +51,15 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
         Assert.Equal("seen", (await Readings.UpdateAsync(_key, Noted)).Value!.Note);
     }
 
-    [Fact]
-    public async Task An_update_may_replace_such_a_number()
+    [Theory]
+    [InlineData("""{"level":9007199254740993}""")]
+    [InlineData("""{"level":1.00000000000000000001,"cost":0}""")]
+    [InlineData("""{"level":0.1000000001000000000001,"parts":{"a":{"level":0.10000000000000001}}}""")]
+    public async Task An_update_may_replace_such_a_number(string stored)
     {
-        await node.Client.OverwriteAsync(new(_key, Readings.Name), """{"level":9007199254740993}"""u8.ToArray());
+        await node.Client.OverwriteAsync(new(_key, Readings.Name), Encoding.UTF8.GetBytes(stored));
 
-        Assert.Equal(2, (await Readings.UpdateAsync(_key, reading => reading! with { Level = 2 })).Value!.Level);
+        Assert.Equal(2, (await Readings.UpdateAsync(_key, reading => reading! with { Level = 2, Cost = 1 })).Value!.Level);
     }
 
     private static Reading Noted(Reading? reading) => reading! with { Note = "seen" };
@@ -73,7 +81,7 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
 
     private sealed record Reading(
         string Note = "", double Level = 0, float?[]? Samples = null, Dictionary<string, Reading>? Parts = null,
-        decimal Cost = 0, Gauge? Gauge = null)
+        decimal Cost = 0, Gauge? Gauge = null, Dictionary<double, int>? Counts = null)
     {
         [Derived]
         public double Half => Level / 2;
