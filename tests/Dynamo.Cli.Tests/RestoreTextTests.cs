@@ -47,6 +47,20 @@ public sealed class RestoreTextTests
             RestoreText.Lines(report, isDryRun: true));
     }
 
+    [Fact]
+    public void Each_bucket_has_one_line_about_its_options()
+    {
+        var report = ReportOf(_ => 0) with { OptionsSet = ["new", "names"], OptionsKept = ["names", "used"] };
+
+        Assert.Equal(
+            [
+                "the bucket 'new' takes its options from the backup",
+                "the bucket 'names' takes some options from the backup, and keeps others that differ",
+                "the bucket 'used' keeps its options; the backup's differ",
+            ],
+            RestoreText.Lines(report, isDryRun: false).Skip(1));
+    }
+
     private static RestoreReport ReportOf(Func<RestoreOutcome, long> count) =>
         new("last", Backup, Records: 0, Behind: [])
         {

@@ -40,9 +40,11 @@ internal static class RestoreText
             var entries = Plural.Of(report.SkippedIndexEntries, "index entry is", "index entries are");
             yield return $"{entries} skipped, as indexes are built again";
         }
-        foreach (var bucket in report.OptionsSet)
+        foreach (var bucket in report.OptionsSet.Except(report.OptionsKept))
             yield return $"the bucket '{bucket}' takes its options from the backup";
-        foreach (var bucket in report.OptionsKept)
+        foreach (var bucket in report.OptionsSet.Intersect(report.OptionsKept))
+            yield return $"the bucket '{bucket}' takes some options from the backup, and keeps others that differ";
+        foreach (var bucket in report.OptionsKept.Except(report.OptionsSet))
             yield return $"the bucket '{bucket}' keeps its options; the backup's differ";
         foreach (var (bucket, sites) in report.DatacentersSet)
             yield return $"the bucket '{bucket}' stays in {string.Join(", ", sites)}";
