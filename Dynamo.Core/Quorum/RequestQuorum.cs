@@ -135,6 +135,16 @@ internal struct RequestQuorum
     internal readonly (int Needed, int Had)? ShortfallOf(IEnumerable<QuorumGroup> groups, int min = 0) =>
         QuorumGroup.Shortfall(groups, NodesAt(AckedOrObserved), min);
 
+    /// <summary>Whether a group that names the participant lacks required responses.</summary>
+    /// <param name="countsPending">The other participants that may still respond count as if they had.</param>
+    internal readonly bool IsNeededByGroup(int place, bool countsPending)
+    {
+        if (_groups is null || !Participants[place].IsPrimary) return false;
+        var node = Participants[place].Node;
+        var others = countsPending ? AckedOrObserved.Union(_pending.Without(place)) : AckedOrObserved;
+        return QuorumGroup.Shortfall(_groups.Where(group => group.Nodes.Contains(node)), NodesAt(others)) is not null;
+    }
+
     /// <summary>Adds a participant that counts only in the groups that name it.</summary>
     internal void AddObserver(NodeId node)
     {

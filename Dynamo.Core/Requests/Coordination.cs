@@ -74,8 +74,8 @@ internal abstract class Coordination
         var isObserver = Quorum.IsObserver(place);
         var fallback = isObserver ? null : NextFallback(now, view);
         // If no fallback is left, a participant that is only late is asked again: a read and a store may both be repeated.
-        if (!isObserver && isLate && !IsReplied && IsInTime(now) && view.IsHealthy(failed.Node)
-            && (IsIrreplaceable(place) || (fallback is null && CanWaitFor(place))))
+        var isNeeded = !isObserver && (IsIrreplaceable(place) || (fallback is null && CanWaitFor(place)));
+        if (isLate && !IsReplied && IsInTime(now) && view.IsHealthy(failed.Node) && (isNeeded || IsNeededByJointQuorum(place)))
         {
             effects.Add(Question(place));
             Settle(effects);
@@ -169,6 +169,9 @@ internal abstract class Coordination
     /// </remarks>
     private protected virtual bool IsIrreplaceable(int place) => Participants[place].IsPrimary
         && (CanWaitFor(place) ? Quorum.PrimaryCount : Quorum.PossiblePrimaries - 1) < Quorum.Needed.Primaries;
+
+    /// <summary>The primaries of another ring or N are required too, and still lack responses.</summary>
+    private protected virtual bool IsNeededByJointQuorum(int place) => Quorum.IsNeededByGroup(place, countsPending: !CanWaitFor(place));
 
     private protected virtual void Fail(int place, List<Effect> effects) => Quorum.Fail(place);
 

@@ -226,6 +226,9 @@ internal sealed partial class GetCoordination : Coordination
     private protected override bool IsIrreplaceable(int place) =>
         (_takers.Contains(place) && AwaitsTaker) || base.IsIrreplaceable(place);
 
+    private protected override bool IsNeededByJointQuorum(int place) =>
+        (Quorum.IsObserver(place) && LacksFormerQuorum) || base.IsNeededByJointQuorum(place);
+
     // 3. Comparison of digests
 
     // Counts the digests that equal that of a set in hand. Fetches the sets of the others, unless the first
