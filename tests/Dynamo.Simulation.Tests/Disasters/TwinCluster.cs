@@ -1,5 +1,6 @@
 using System.Text;
 using Dynamo.Client;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.Harness;
@@ -27,6 +28,9 @@ internal sealed class TwinCluster(SimCluster cluster)
     public IReadOnlyList<Violation> RunIncident(Random random, bool fromCopies, Action work)
     {
         var id = _nodes[0].ClusterId;
+        // Such a node ends by itself once its handoff is complete.
+        var leaving = Array.FindAll(
+            _nodes, node => node.State.Members[node.Id].Status is not (MemberStatus.Up or MemberStatus.Joining));
         var volumes = Detach();
         foreach (var node in _nodes)
         {
@@ -55,7 +59,8 @@ internal sealed class TwinCluster(SimCluster cluster)
         foreach (var node in _nodes)
         {
             var (expected, foreign) = strays.Contains(node) ? (twinId, (string[])["own", "own-later"]) : (id, ["twin"]);
-            _ledger.Demand(Rule.ClustersApart, node.ClusterId == expected && !node.IsGone, $"{node.Id} has changed its cluster");
+            _ledger.Demand(Rule.ClustersApart, node.ClusterId == expected, $"{node.Id} has changed its cluster");
+            _ledger.Demand(Rule.ClustersApart, !node.IsGone || leaving.Contains(node), $"{node.Id} was removed");
             _ledger.Demand(Rule.ClustersApart, !foreign.Any(prefix => Holds(node, prefix)), $"{node.Id} has records of the other cluster");
         }
         Detach(strays);
