@@ -25,6 +25,7 @@ internal static class RoundedNumbers
     {
         if (!HasLongNumber(stored)) return null;
         var (storedNumbers, rewrittenNumbers) = (NumbersIn(stored), NumbersIn(rewrite()));
+        if (storedNumbers.SequenceEqual(rewrittenNumbers)) return null;
         var sharedPaths = storedNumbers.Select(number => number.Path).ToHashSet();
         sharedPaths.IntersectWith(rewrittenNumbers.Select(number => number.Path));
         var (before, after) = (BySlot(storedNumbers, sharedPaths), BySlot(rewrittenNumbers, sharedPaths));
