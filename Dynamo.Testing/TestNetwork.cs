@@ -11,7 +11,9 @@ internal sealed class TestNetwork : Setup
     private readonly List<(int From, int To, AssociationHandle Handle)> _connections = [];
     private readonly List<HashSet<int>> _partitions = [];
     private readonly HashSet<int> _crashed = [];
-    private ulong _lastStore;
+
+    // A cluster's id takes its random bits from a store's id. The ids still rise, so siblings keep their order in every run.
+    private ulong _lastStore = (ulong)Random.Shared.Next();
 
     /// <summary>Unique among all data centres of the test.</summary>
     public ulong NextStoreId() => Interlocked.Increment(ref _lastStore);

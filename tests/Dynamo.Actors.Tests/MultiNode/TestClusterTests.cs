@@ -55,6 +55,15 @@ public sealed class TestClusterTests : MultiNodeTest
     }
 
     [Fact]
+    public async Task Clusters_differ_in_the_store_ids_that_give_their_own_ids_random_bits()
+    {
+        await using var first = await TestCluster.StartAsync(1);
+        await using var second = await TestCluster.StartAsync(1);
+
+        Assert.NotEqual(first.EngineOf(first.Nodes[0]).Store, second.EngineOf(second.Nodes[0]).Store);
+    }
+
+    [Fact]
     public async Task Stock_Akka_keeps_data_through_join_crash_hints_and_leave()
     {
         await using var cluster = await TestCluster.StartAsync(3, Stock);
