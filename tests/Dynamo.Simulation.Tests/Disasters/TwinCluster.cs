@@ -28,9 +28,7 @@ internal sealed class TwinCluster(SimCluster cluster)
     public IReadOnlyList<Violation> RunIncident(Random random, bool fromCopies, Action work)
     {
         var id = _nodes[0].ClusterId;
-        // Such a node ends by itself once its handoff is complete.
-        var leaving = Array.FindAll(
-            _nodes, node => node.State.Members[node.Id].Status is not (MemberStatus.Up or MemberStatus.Joining));
+        var statuses = _nodes.ToDictionary(node => node, node => node.State.Members[node.Id].Status);
         var volumes = Detach();
         foreach (var node in _nodes)
         {
@@ -60,7 +58,7 @@ internal sealed class TwinCluster(SimCluster cluster)
         {
             var (expected, foreign) = strays.Contains(node) ? (twinId, (string[])["own", "own-later"]) : (id, ["twin"]);
             _ledger.Demand(Rule.ClustersApart, node.ClusterId == expected, $"{node.Id} has changed its cluster");
-            _ledger.Demand(Rule.ClustersApart, !node.IsGone || leaving.Contains(node), $"{node.Id} was removed");
+            _ledger.Demand(Rule.ClustersApart, !node.IsGone || HasEndedAsPlanned(node, statuses[node]), $"{node.Id} was removed");
             _ledger.Demand(Rule.ClustersApart, !foreign.Any(prefix => Holds(node, prefix)), $"{node.Id} has records of the other cluster");
         }
         Detach(strays);
@@ -68,6 +66,14 @@ internal sealed class TwinCluster(SimCluster cluster)
         Pass(8);
         return _ledger.Violations;
     }
+
+    /// <param name="status">From before the incident.</param>
+    private static bool HasEndedAsPlanned(SimNode node, MemberStatus status) => status switch
+    {
+        MemberStatus.Removed => true,
+        MemberStatus.Leaving or MemberStatus.Left => !node.WasExpelled,
+        _ => false,
+    };
 
     private static string[] KeysOf(string prefix) => [.. Enumerable.Range(0, KeysEach).Select(i => $"{prefix} {i}")];
 

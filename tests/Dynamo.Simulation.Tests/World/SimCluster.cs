@@ -163,6 +163,7 @@ public sealed class SimCluster : IDisposable
         {
             if (CoordinatedShutdown.Get(node.Process.System!).ShutdownReason is not NodeGone gone) continue;
             node.IsGone = true;
+            node.WasExpelled |= gone.IsExpelled;
             node.LastWords = gone.Words;
             Kill(node, losesTail: false);
             World.Note($"gone {node.Id}: {gone.Words}");
@@ -429,6 +430,9 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
 
     /// <summary>It left the cluster or was removed, and does not run again.</summary>
     public bool IsGone { get; set; }
+
+    /// <summary>It has ended by itself for another reason than a complete handoff.</summary>
+    public bool WasExpelled { get; set; }
 
     /// <summary>The reason it gave when it ended.</summary>
     public string LastWords { get; set; } = "";
