@@ -50,9 +50,6 @@ internal struct RequestQuorum
 
     public readonly int PrimaryCount => _acked.Intersect(_primaries).Count;
 
-    /// <summary>The primaries that have acknowledged or still may.</summary>
-    internal readonly int PossiblePrimaries => _acked.Union(_pending).Intersect(_primaries).Count;
-
     public readonly int PendingCount => _pending.Count;
 
     public readonly bool IsPrimaryPending => _pending.Overlaps(_primaries);
@@ -135,14 +132,24 @@ internal struct RequestQuorum
     internal readonly (int Needed, int Had)? ShortfallOf(IEnumerable<QuorumGroup> groups, int min = 0) =>
         QuorumGroup.Shortfall(groups, NodesAt(AckedOrObserved), min);
 
-    /// <summary>Whether a group that names the participant lacks required responses.</summary>
+    /// <summary>Whether the participant counts for PR or PW in a ring where the others fall short of it.</summary>
     /// <param name="countsPending">The other participants that may still respond count as if they had.</param>
-    internal readonly bool IsNeededByGroup(int place, bool countsPending)
+    internal readonly bool NeedsPrimary(int place, bool countsPending)
     {
-        if (_groups is null || !Participants[place].IsPrimary) return false;
-        var node = Participants[place].Node;
-        var others = countsPending ? AckedOrObserved.Union(_pending.Without(place)) : AckedOrObserved;
-        return QuorumGroup.Shortfall(_groups.Where(group => group.Nodes.Contains(node)), NodesAt(others)) is not null;
+        var otherPrimaries = Others(place, countsPending).Intersect(_primaries);
+        if (_primaries.Contains(place) && otherPrimaries.Count < Needed.Primaries) return true;
+        return _groups is not null && IsNeededBy(_groups, place, countsPending);
+    }
+
+    /// <summary>Whether one of these groups names the participant, and lacks responses without it.</summary>
+    /// <param name="countsPending">See <see cref="NeedsPrimary"/>.</param>
+    /// <param name="min">See <see cref="QuorumGroup.Shortfall"/>.</param>
+    internal readonly bool IsNeededBy(QuorumGroup[] groups, int place, bool countsPending, int min = 0)
+    {
+        var participant = Participants[place];
+        if (!participant.IsPrimary) return false;
+        var named = groups.Where(group => group.Nodes.Contains(participant.Node));
+        return QuorumGroup.Shortfall(named, NodesAt(Others(place, countsPending)), min) is not null;
     }
 
     /// <summary>Adds a participant that counts only in the groups that name it.</summary>
@@ -176,6 +183,9 @@ internal struct RequestQuorum
         if (ShortfallOf(_groups ?? []) is var (needed, had)) parts.Add($"{had} of {needed} primaries of the new ring");
         return string.Join(", ", parts);
     }
+
+    private readonly PlaceSet Others(int place, bool countsPending) =>
+        countsPending ? AckedOrObserved.Union(_pending.Without(place)) : AckedOrObserved;
 
     private readonly Func<NodeId, bool> NodesAt(PlaceSet places) =>
         Participants.Where((participant, place) => participant.IsPrimary && places.Contains(place))

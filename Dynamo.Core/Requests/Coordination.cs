@@ -74,8 +74,8 @@ internal abstract class Coordination
         var isObserver = Quorum.IsObserver(place);
         var fallback = isObserver ? null : NextFallback(now, view);
         // If no fallback is left, a participant that is only late is asked again: a read and a store may both be repeated.
-        var isNeeded = !isObserver && (IsIrreplaceable(place) || (fallback is null && CanWaitFor(place)));
-        if (isLate && !IsReplied && IsInTime(now) && view.IsHealthy(failed.Node) && (isNeeded || IsNeededByJointQuorum(place)))
+        var lacksFallback = !isObserver && fallback is null && CanWaitFor(place);
+        if (isLate && !IsReplied && IsInTime(now) && view.IsHealthy(failed.Node) && (lacksFallback || IsIrreplaceable(place)))
         {
             effects.Add(Question(place));
             Settle(effects);
@@ -165,13 +165,10 @@ internal abstract class Coordination
 
     /// <summary>No fallback can answer in this participant's place.</summary>
     /// <remarks>
-    /// No fallback counts for PR or PW. A primary that holds up the others is waited for only if they cannot suffice.
+    /// No fallback counts for PR, PW or a joint quorum. A primary that holds up the others is waited for only if they
+    /// cannot suffice.
     /// </remarks>
-    private protected virtual bool IsIrreplaceable(int place) => Participants[place].IsPrimary
-        && (CanWaitFor(place) ? Quorum.PrimaryCount : Quorum.PossiblePrimaries - 1) < Quorum.Needed.Primaries;
-
-    /// <summary>The primaries of another ring or N are required too, and still lack responses.</summary>
-    private protected virtual bool IsNeededByJointQuorum(int place) => Quorum.IsNeededByGroup(place, countsPending: !CanWaitFor(place));
+    private protected virtual bool IsIrreplaceable(int place) => Quorum.NeedsPrimary(place, countsPending: !CanWaitFor(place));
 
     private protected virtual void Fail(int place, List<Effect> effects) => Quorum.Fail(place);
 

@@ -223,11 +223,12 @@ internal sealed partial class GetCoordination : Coordination
     private protected override bool CanWaitFor(int place) =>
         place > 0 && (Quorum.Verdict != Verdict.Met || LacksFormerQuorum);
 
-    private protected override bool IsIrreplaceable(int place) =>
-        (_takers.Contains(place) && AwaitsTaker) || base.IsIrreplaceable(place);
-
-    private protected override bool IsNeededByJointQuorum(int place) =>
-        (Quorum.IsObserver(place) && LacksFormerQuorum) || base.IsNeededByJointQuorum(place);
+    private protected override bool IsIrreplaceable(int place)
+    {
+        if (base.IsIrreplaceable(place)) return true;
+        if (_takers.Contains(place) && !Quorum.IsObserver(place) && AwaitsTaker) return true;
+        return FormerQuorum is { } former && Quorum.IsNeededBy(former, place, countsPending: !CanWaitFor(place), MinFormer);
+    }
 
     // 3. Comparison of digests
 
@@ -288,14 +289,13 @@ internal sealed partial class GetCoordination : Coordination
 
     /// <summary>While N changes, a get also needs a quorum of the former primaries.</summary>
     /// <returns>Null: that quorum is met, or is not needed.</returns>
-    private (int Needed, int Had)? FormerShortfall()
-    {
-        if (_formerQuorum is null) return null;
-        // Sloppy updates stay available.
-        if (IsBeforeUpdate && Quorum.Needed.Primaries == 0) return null;
-        // A new primary may still be empty, so "not found" always needs a former one.
-        return Quorum.ShortfallOf(_formerQuorum, min: Merged.IsEmpty ? 1 : 0);
-    }
+    private (int Needed, int Had)? FormerShortfall() => FormerQuorum is { } former ? Quorum.ShortfallOf(former, MinFormer) : null;
+
+    // Sloppy updates stay available.
+    private QuorumGroup[]? FormerQuorum => IsBeforeUpdate && Quorum.Needed.Primaries == 0 ? null : _formerQuorum;
+
+    // A new primary may still be empty, so "not found" always needs a former one.
+    private int MinFormer => Merged.IsEmpty ? 1 : 0;
 
     private protected override Outcome Success() => new Outcome.Found(Merged, Quorum.AckCount)
     {

@@ -84,6 +84,8 @@ internal static class Courses
         ["FencesStayAtContact"] = new(Rule.TrueLookups, FenceCourses.Options, FenceCourses.DropEntriesThroughCutOffNode),
         ["RefillsSkipIncoming"] = new(Rule.StrictQuorums, MoveCourses.OptionsOf(3, joiners: 1), MoveCourses.LoseDiskBesideJoiner),
         ["RemovalsDiscardMoves"] = new(Rule.StrictQuorums, MoveCourses.OptionsOf(3, joiners: 4), MoveCourses.RemoveNodeDuringJoin),
+        ["LateReadsDropped"] = new(Rule.Available, Five, LateReplicaCourses.PauseFormerPrimary),
+        ["LateWritesDropped"] = new(Rule.Available, new(Nodes: 3, Spares: 2), LateReplicaCourses.PauseJoiners),
         ["RemovalsLowerQuorums"] = new(Rule.StrictQuorums, Three with { Shape = Five.Shape }, ReadBesideRemovalOfStranger),
         ["SmallRingsUnmarked"] = new(
             Rule.StrictQuorums, MemberScripts.OneNode, run => MemberScripts.ReadFromNewNodes(MemberScripts.BeginGrowth(run))),

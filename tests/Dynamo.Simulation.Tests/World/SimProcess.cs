@@ -25,6 +25,9 @@ public sealed class SimProcess(SimWorld world, string name, int port)
 
     public bool IsPaused { get; private set; }
 
+    /// <summary>The end of its last pause. Null: it has had none.</summary>
+    public TimeSpan? ResumedAt { get; private set; }
+
     public bool IsAlive => System is not null;
 
     /// <summary>Error of this machine's wall clock.</summary>
@@ -81,6 +84,7 @@ public sealed class SimProcess(SimWorld world, string name, int port)
     public void Resume()
     {
         IsPaused = false;
+        ResumedAt = World.Now;
         World.Sort(this);
     }
 

@@ -33,6 +33,8 @@ internal sealed class WatchedSerializer : SerializerWithStringManifest, IDirectS
 
     public override int Identifier => DynamoSerializer.SerializerId;
 
+    private bool HasJustResumed => _process.ResumedAt is { } at && _world.Now - at < TimeSpan.FromSeconds(1);
+
     public override string Manifest(object o) => _real.Manifest(o);
 
     public override byte[] ToBinary(object obj) => _real.ToBinary(Sent(_feeds.Sent(obj, _lastAsked)));
@@ -57,6 +59,10 @@ internal sealed class WatchedSerializer : SerializerWithStringManifest, IDirectS
         (_, TreeDifferences) when _world.StallsRepair => new TreeDifferences([], [0]),
         (_, GossipDelta delta) when _world.StallsGossip => delta with { Difference = ClusterState.Empty },
         (WireMutation.LostStampsNotSaid, WriteAnswers answers) => answers with { IsIncomplete = false },
+        (WireMutation.LateReadsDropped, ReadAnswers answers) when HasJustResumed =>
+            new ReadAnswers([.. answers.Answers.Select(_ => ReadAnswer.Failed)]),
+        (WireMutation.LateWritesDropped, WriteAnswers answers) when HasJustResumed =>
+            answers with { Outcomes = [.. answers.Outcomes.Select(_ => WriteOutcome.Refused)] },
         (WireMutation.FullNodesVote, ReadAnswers answers) => answers with { RefusesWrites = false },
         (WireMutation.FullNodesBlockFills, TreeDifferences) when Own() is { Disk.TakesWrites: false } => new TreeDifferences([], [0]),
         (WireMutation.GapsNotReported, GapsReport report) => report with { Gaps = StoreGaps.None },

@@ -389,6 +389,12 @@ public enum WireMutation
     /// <summary>A vote that a slow disk has delayed counts as an abstention.</summary>
     LateVotesDropped,
 
+    /// <summary>A replica that a pause has delayed counts in no read.</summary>
+    LateReadsDropped,
+
+    /// <summary>A replica that a pause has delayed counts in no write.</summary>
+    LateWritesDropped,
+
     /// <summary>A replica with a full disk abstains without saying why.</summary>
     FullDisksOnlyAbstain,
 

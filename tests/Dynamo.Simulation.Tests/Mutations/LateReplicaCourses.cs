@@ -1,0 +1,56 @@
+using Dynamo.Core.Membership;
+using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Simulation.Tests.Mutations;
+
+/// <summary>Scripts in which a joint quorum needs a node that is paused for longer than the replica timeout.</summary>
+internal static class LateReplicaCourses
+{
+    private const double PauseSeconds = 0.8;
+    private static readonly Key[] Keys = [.. Enumerable.Range(0, 32).Select(i => new Key(Workload.Plain, $"k{i}"))];
+
+    /// <summary>N has risen from 1 to 3, and each key is still on its former primary alone.</summary>
+    public static IEnumerable<Violation> PauseFormerPrimary(ScriptedRun run)
+    {
+        var buckets = Simulation.BucketOperatorOf(run.Cluster, run.Workload, Scenario.Usual);
+        run.Cluster.Finish(buckets.SetQuorumAsync(new(1, 1, 1), Workload.Plain));
+        run.Pass(30);
+        run.Put(Keys);
+        run.Cluster.World.StallsRepair = true;
+        run.Cluster.Finish(buckets.SetQuorumAsync(new(3, 2, 2), Workload.Plain));
+        return SendDuringPause(run, run.Nodes[..1], Verb.Get, isStrict: false);
+    }
+
+    /// <summary>Some keys have both joiners among their new primaries.</summary>
+    public static IEnumerable<Violation> PauseJoiners(ScriptedRun run)
+    {
+        var joiners = run.Nodes[3..];
+        run.Put(Keys);
+        run.Start(joiners);
+        run.Cluster.World.StallsRepair = true;
+        run.Commit(run.Nodes[0], ChangeKind.Join, joiners);
+        return SendDuringPause(run, joiners, Verb.Put, isStrict: true);
+    }
+
+    // The client reaches only the other nodes, so those coordinate.
+    private static IEnumerable<Violation> SendDuringPause(ScriptedRun run, SimNode[] paused, Verb verb, bool isStrict)
+    {
+        var endpoint = Simulation.Endpoint(2, run.Cluster, Scenario.Usual);
+        foreach (var node in paused) run.Cluster.World.Network.Cut("c2", node.Id.Name);
+        run.Pass(5);
+        // The client opens its connections before the pause.
+        run.Await(SendAsync(Keys.Select(key => new Operation(Verb.Get, key with { Name = $"other-{key.Name}" }))));
+
+        foreach (var node in paused) node.Process.Pause();
+        var requests = SendAsync(Keys.Select(key => new Operation(verb, key)));
+        run.Pass(PauseSeconds);
+        foreach (var node in paused) node.Process.Resume();
+
+        var failed = run.Await(requests).Where(request => !request.IsOk);
+        return [.. failed.Select(request => new Violation(Rule.Available, $"{request}")), .. run.Check()];
+
+        Task<Operation[]> SendAsync(IEnumerable<Operation> operations) =>
+            Task.WhenAll([.. operations.Select(operation => run.Workload.SendAsync(endpoint, isStrict, operation))]);
+    }
+}
