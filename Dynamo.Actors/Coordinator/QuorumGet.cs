@@ -29,7 +29,8 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
         var get = new QuorumGet(context, call, read);
         if (!context.Spares.TakeFullRead(context.Now)) read.ChooseSpares(context.Spares, context.View);
         if (read.HasSpares) context.GetsWithSpares.Enqueue(get);
-        read.Begun(get.Effects, skipped: context.View.Unreachable.IsEmpty || !get.AllowsStale ? null : context.View.Unreachable);
+        if (get.AllowsStale) read.AllowStale(context.View);
+        read.Begun(get.Effects);
         get.Begin();
     }
 

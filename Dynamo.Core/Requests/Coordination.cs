@@ -49,6 +49,9 @@ internal abstract class Coordination
     /// <summary>Whether a participant that fails now is replaced by a fallback.</summary>
     private protected abstract bool WantsFallback { get; }
 
+    /// <summary>Whether the request waits for a late participant that it needs.</summary>
+    private protected virtual bool AsksAgain => true;
+
     /// <param name="tombstoneGrace">The time that tombstones are kept. A request must not outlive it: its deletes and writes are settled before.</param>
     public static TimeSpan DeadlineOf(TimeSpan now, TimeSpan timeout, TimeSpan tombstoneGrace)
     {
@@ -75,7 +78,8 @@ internal abstract class Coordination
         var fallback = isObserver ? null : NextFallback(now, view);
         // If no fallback is left, a participant that is only late is asked again: a read and a store may both be repeated.
         var lacksFallback = !isObserver && fallback is null && CanWaitFor(place);
-        if (isLate && !IsReplied && IsInTime(now) && view.IsHealthy(failed.Node) && (lacksFallback || IsIrreplaceable(place)))
+        var mayAskAgain = isLate && AsksAgain && !IsReplied && IsInTime(now) && view.IsHealthy(failed.Node);
+        if (mayAskAgain && (lacksFallback || IsIrreplaceable(place)))
         {
             effects.Add(Question(place));
             Settle(effects);

@@ -48,6 +48,9 @@ internal sealed partial class GetCoordination : Coordination
     private EmptyHandedFallbacks _emptyHanded;
     private AbsenceProof _absence;
 
+    // The nodes that are believed down. Null: the get does not allow stale data.
+    private IReadOnlySet<NodeId>? _skipped;
+
     /// <summary>The join of every set in hand.</summary>
     public VersionSet Merged { get; private set; } = VersionSet.Empty;
 
@@ -110,15 +113,18 @@ internal sealed partial class GetCoordination : Coordination
     internal void ProveAbsence(int bucketW, ClusterView view) =>
         _absence = new AbsenceProof(Math.Min(_writeQuorum, bucketW), HealthyPrimaries(view));
 
+    /// <summary>
+    /// Call before <see cref="Begun"/>, if the get would rather be stale than wait. It then skips the nodes that are
+    /// believed down, and asks no late one again, which leaves time for the stale read.
+    /// </summary>
+    internal void AllowStale(ClusterView view) => _skipped = view.Unreachable;
+
     /// <summary>Asks every participant except the spares.</summary>
-    /// <param name="skipped">
-    /// Nodes that are believed down, if the get would rather be stale than wait for their timeout.
-    /// </param>
-    public void Begun(List<Effect> effects, IReadOnlySet<NodeId>? skipped = null)
+    public void Begun(List<Effect> effects)
     {
         for (var place = 0; place < Participants.Length; place++)
         {
-            if (skipped?.Contains(Participants[place].Node) == true)
+            if (_skipped?.Contains(Participants[place].Node) == true)
             {
                 _spares = _spares.Without(place);
                 Quorum.Fail(place);
@@ -218,6 +224,8 @@ internal sealed partial class GetCoordination : Coordination
     }
 
     private protected override bool WantsFallback => Quorum.Verdict != Verdict.Met;
+
+    private protected override bool AsksAgain => _skipped is null;
 
     // The others' digests cannot be compared before the first place is resolved: it must not keep them waiting.
     private protected override bool CanWaitFor(int place) =>

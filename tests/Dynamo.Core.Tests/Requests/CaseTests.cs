@@ -41,7 +41,10 @@ public sealed class CaseTests
             case ["overdue"]: _get.Overdue(_spares, _now, _effects); break;
             case [var node, "whole", var set]: _get.AnsweredWhole(PlaceOf(_get, node), Notation.Set(set), _effects); break;
             case [var node, "refuses-writes"]: _get.HeardRefuser(PlaceOf(_get, node), _around.View, _effects); break;
-            case ["begun", "allowing", "stale"]: _get.Begun(_effects, _around.View.Unreachable); break;
+            case ["begun", "allowing", "stale"]:
+                _get.AllowStale(_around.View);
+                _get.Begun(_effects);
+                break;
             case [var node, "abstains"]: _get.Abstained(PlaceOf(_get, node), _effects); break;
             case [var node, "digest", var set]:
                 _get.AnsweredDigest(PlaceOf(_get, node), VersionCodec.Digest(Key, Notation.Set(set)), _now, _around.View, _effects);

@@ -4,10 +4,13 @@ using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Mutations;
 
-/// <summary>Scripts in which a joint quorum needs a node that is paused for longer than the replica timeout.</summary>
+/// <summary>Scripts in which a quorum needs a node that is paused for longer than the replica timeout.</summary>
 internal static class LateReplicaCourses
 {
-    private const double PauseSeconds = 0.8;
+    /// <summary>A paused node still counts as up when a request ends, as one with a hung disk does.</summary>
+    public static readonly SimOptions SlowDetection = new(Nodes: 3, Overrides: "dynamo.gossip.acceptable-pause = 10s\n");
+
+    private const double ShortPauseSeconds = 0.8, LongPauseSeconds = 5;
     private static readonly Key[] Keys = [.. Enumerable.Range(0, 32).Select(i => new Key(Workload.Plain, $"k{i}"))];
 
     /// <summary>N has risen from 1 to 3, and each key is still on its former primary alone.</summary>
@@ -19,7 +22,7 @@ internal static class LateReplicaCourses
         run.Put(Keys);
         run.Cluster.World.StallsRepair = true;
         run.Cluster.Finish(buckets.SetQuorumAsync(new(3, 2, 2), Workload.Plain));
-        return SendDuringPause(run, run.Nodes[..1], Verb.Get, isStrict: false);
+        return SendDuringPause(run, run.Nodes[..1], ShortPauseSeconds, key => new(Verb.Get, key));
     }
 
     /// <summary>Some keys have both joiners among their new primaries.</summary>
@@ -30,11 +33,18 @@ internal static class LateReplicaCourses
         run.Start(joiners);
         run.Cluster.World.StallsRepair = true;
         run.Commit(run.Nodes[0], ChangeKind.Join, joiners);
-        return SendDuringPause(run, joiners, Verb.Put, isStrict: true);
+        return SendDuringPause(run, joiners, ShortPauseSeconds, key => new(Verb.Put, key), isStrict: true);
+    }
+
+    public static IEnumerable<Violation> ReadStaleBesidePausedMajority(ScriptedRun run)
+    {
+        run.Put(Keys);
+        return SendDuringPause(run, run.Nodes[1..], LongPauseSeconds, key => new(Verb.Get, key) { AllowsStale = true });
     }
 
     // The client reaches only the other nodes, so those coordinate.
-    private static IEnumerable<Violation> SendDuringPause(ScriptedRun run, SimNode[] paused, Verb verb, bool isStrict)
+    private static IEnumerable<Violation> SendDuringPause(
+        ScriptedRun run, SimNode[] paused, double seconds, Func<Key, Operation> request, bool isStrict = false)
     {
         var endpoint = Simulation.Endpoint(2, run.Cluster, Scenario.Usual);
         foreach (var node in paused) run.Cluster.World.Network.Cut("c2", node.Id.Name);
@@ -43,12 +53,12 @@ internal static class LateReplicaCourses
         run.Await(SendAsync(Keys.Select(key => new Operation(Verb.Get, key with { Name = $"other-{key.Name}" }))));
 
         foreach (var node in paused) node.Process.Pause();
-        var requests = SendAsync(Keys.Select(key => new Operation(verb, key)));
-        run.Pass(PauseSeconds);
+        var sent = SendAsync(Keys.Select(request));
+        run.Pass(seconds);
         foreach (var node in paused) node.Process.Resume();
 
-        var failed = run.Await(requests).Where(request => !request.IsOk);
-        return [.. failed.Select(request => new Violation(Rule.Available, $"{request}")), .. run.Check()];
+        var failed = run.Await(sent).Where(operation => !operation.IsOk);
+        return [.. failed.Select(operation => new Violation(Rule.Available, $"{operation}")), .. run.Check()];
 
         Task<Operation[]> SendAsync(IEnumerable<Operation> operations) =>
             Task.WhenAll([.. operations.Select(operation => run.Workload.SendAsync(endpoint, isStrict, operation))]);
