@@ -126,6 +126,7 @@ internal sealed class ModelCheck
             foreach (var derived in polymorphism.DerivedTypes) Visit(derived.DerivedType, isPopulated: false);
         }
 
+        if (contract.KeyType is { } key) Visit(key, isPopulated: false);
         if (contract.ElementType is { } element)
         {
             Visit(element, isPopulated: false);

@@ -8,8 +8,11 @@ namespace Dynamo.Client.Typed.DocumentJson;
 /// <summary>Finds a number that a rewrite of a document rounds, by comparing the two texts field by field.</summary>
 internal static class RoundedNumbers
 {
-    // Even a float keeps a number of so many characters.
+    // Even a float keeps a number of so many characters, unless it has a negative exponent.
     private const int SafeLength = 6;
+
+    // Below this, a decimal has fewer digits than a double, and so rounds a number by more.
+    private const float Tiny = 1e-12f;
 
     // No name has it unescaped.
     private const char Separator = '\n';
@@ -30,11 +33,12 @@ internal static class RoundedNumbers
         sharedPaths.IntersectWith(rewrittenNumbers.Select(number => number.Path));
         var (before, after) = (BySlot(storedNumbers, sharedPaths), BySlot(rewrittenNumbers, sharedPaths));
         var updated = BySlot(NumbersIn(written), sharedPaths);
-        var added = after.Where(entry => !before.ContainsKey(entry.Key) && updated.ContainsKey(entry.Key))
-            .ToLookup(entry => (entry.Key.Path, entry.Value.Single), entry => entry.Value);
+        // Equal numbers at one path cannot be told apart, so any that the update keeps may be the rounded one.
+        var kept = after.Where(entry => updated.ContainsKey(entry.Key))
+            .ToLookup(entry => (entry.Key.Path, entry.Value.Vicinity), entry => entry.Value);
         foreach (var (slot, lost) in before.Where(entry => !after.ContainsKey(entry.Key)))
         {
-            var nearby = added[(slot.Path, lost.Single)];
+            var nearby = kept[(slot.Path, lost.Vicinity)];
             if (nearby.Any() && !nearby.Any(next => IsSpellingOf(lost, next))) return lost;
         }
         return null;
@@ -55,14 +59,17 @@ internal static class RoundedNumbers
             double.Parse(written.Text, invariant).ToString("G17", invariant), written.Single.ToString("G9", invariant),
             ((double)written.Single).ToString("R", invariant), ((double)written.Single).ToString("G17", invariant),
         ];
-        return Array.Exists(spellings, spelling => SortKeyFormat.EncodeNumber(spelling) == stored.Value);
+        return written.Value == stored.Value || Array.Exists(spellings, spelling => SortKeyFormat.EncodeNumber(spelling) == stored.Value);
     }
 
     private static bool HasLongNumber(ReadOnlySpan<byte> json)
     {
         var reader = new Utf8JsonReader(json, Lenient);
         while (reader.Read())
-            if (reader.ValueSpan.Length > SafeLength && SingleAt(reader) is not null) return true;
+        {
+            var isLong = reader.ValueSpan.Length > SafeLength || reader.ValueSpan.LastIndexOf((byte)'-') > 0;
+            if (isLong && SingleAt(reader) is not null) return true;
+        }
         return false;
     }
 
@@ -97,8 +104,12 @@ internal static class RoundedNumbers
     /// <param name="Path">The names of all fields that have it, in upper case.</param>
     /// <param name="Text">As it is written.</param>
     /// <param name="Value">The same for all spellings of the number.</param>
-    /// <param name="Single">The same for nearby numbers.</param>
-    public sealed record Number(string Field, string Path, string Text, string Value, float Single);
+    /// <param name="Single">The nearest float.</param>
+    public sealed record Number(string Field, string Path, string Text, string Value, float Single)
+    {
+        /// <summary>The same for a number and its rounded value.</summary>
+        public float Vicinity => Math.Abs(Single) < Tiny ? 0 : Single;
+    }
 
     /// <summary>Identifies a number across the texts. Equal numbers at one path are counted from 0.</summary>
     private readonly record struct Slot(string Path, string Value, int Occurrence);

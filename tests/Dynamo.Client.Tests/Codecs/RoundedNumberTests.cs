@@ -25,6 +25,9 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
     [InlineData("""{"samples":[20,20.0000005]}""", "20.0000005 of the field 'samples'")]
     [InlineData("""{"parts":{"\u0061":{"level":9007199254740993}}}""", "9007199254740993 of the field 'level'")]
     [InlineData("""{"counts":{"9007199254740993":1}}""", "9007199254740993 of the field 'counts'")]
+    [InlineData("""{"cost":1.2345678901234567e-25}""", "1.2345678901234567e-25 of the field 'cost'")]
+    [InlineData("""{"cost":1e-30}""", "1e-30 of the field 'cost'")]
+    [InlineData("""{"marks":[9007199254740993,9007199254740992]}""", "9007199254740993 of the field 'marks'")]
     public async Task An_update_that_would_round_a_number_is_refused(string stored, string place)
     {
         await node.Client.OverwriteAsync(new(_key, Readings.Name), Encoding.UTF8.GetBytes(stored));
@@ -43,6 +46,8 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
     [InlineData("""{"half":0.1234567890123456789,"other":0.1234567890123456789}""")]
     [InlineData("""{"level":0.6,"half":0.30000000000000004}""")]
     [InlineData("""{"level":0e99999999999}""")]
+    [InlineData("""{"level":1e-30,"cost":1e-20,"samples":[0,1e-30,2e-30]}""")]
+    [InlineData("""{"marks":[0.1234567,0.1234567,0.10000000000000001,0.1]}""")]
     [InlineData("""{"gauge":{"$type":"digital","value":9007199254740993}}""")]
     public async Task Another_spelling_a_derived_member_and_an_unknown_field_are_no_loss(string stored)
     {
@@ -60,6 +65,30 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
         await node.Client.OverwriteAsync(new(_key, Readings.Name), Encoding.UTF8.GetBytes(stored));
 
         Assert.Equal(2, (await Readings.UpdateAsync(_key, reading => reading! with { Level = 2, Cost = 1 })).Value!.Level);
+    }
+
+    [Theory]
+    [InlineData("1", "2")]
+    [InlineData("café", "thé")]
+    public async Task A_change_of_an_equal_neighbour_does_not_hide_a_rounding(string kept, string changed)
+    {
+        var stored = $$"""{"{{kept}}":9007199254740993,"{{changed}}":9007199254740992}""";
+
+        await AssertRefusedAsync<Dictionary<string, double>>(stored, numbers => new(numbers!) { [changed] = 5 });
+    }
+
+    [Fact]
+    public Task A_model_whose_only_fractions_are_keys_is_checked_too() =>
+        AssertRefusedAsync<Dictionary<double, int>>("""{"9007199254740993":1}""", counts => new(counts!) { [1] = 5 });
+
+    private async Task AssertRefusedAsync<T>(string stored, Func<T?, T> change)
+    {
+        var bucket = node.Client.Bucket("readings", DynamoCodec.Document<T>());
+        await node.Client.OverwriteAsync(new(_key, bucket.Name), Encoding.UTF8.GetBytes(stored));
+
+        var refusal = await Assert.ThrowsAsync<NotSupportedException>(() => bucket.UpdateAsync(_key, change));
+
+        Assert.Contains("would round the stored number 9007199254740993", refusal.Message, StringComparison.Ordinal);
     }
 
     private static Reading Noted(Reading? reading) => reading! with { Note = "seen" };
@@ -81,7 +110,7 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
 
     private sealed record Reading(
         string Note = "", double Level = 0, float?[]? Samples = null, Dictionary<string, Reading>? Parts = null,
-        decimal Cost = 0, Gauge? Gauge = null, Dictionary<double, int>? Counts = null)
+        decimal Cost = 0, Gauge? Gauge = null, Dictionary<double, int>? Counts = null, HashSet<double>? Marks = null)
     {
         [Derived]
         public double Half => Level / 2;
