@@ -53,13 +53,14 @@ internal static class RoundedNumbers
     // Other programs may print a binary number with as many digits as any such number needs.
     private static bool IsSpellingOf(Number stored, Number written)
     {
+        if (written.Value == stored.Value) return true;
         var invariant = CultureInfo.InvariantCulture;
         string[] spellings =
         [
             double.Parse(written.Text, invariant).ToString("G17", invariant), written.Single.ToString("G9", invariant),
             ((double)written.Single).ToString("R", invariant), ((double)written.Single).ToString("G17", invariant),
         ];
-        return written.Value == stored.Value || Array.Exists(spellings, spelling => SortKeyFormat.EncodeNumber(spelling) == stored.Value);
+        return Array.Exists(spellings, spelling => SortKeyFormat.EncodeNumber(spelling) == stored.Value);
     }
 
     private static bool HasLongNumber(ReadOnlySpan<byte> json)

@@ -86,7 +86,8 @@ internal static class Courses
         ["RemovalsDiscardMoves"] = new(Rule.StrictQuorums, MoveCourses.OptionsOf(3, joiners: 4), MoveCourses.RemoveNodeDuringJoin),
         ["LateReadsDropped"] = new(Rule.Available, Five, LateReplicaCourses.PauseFormerPrimary),
         ["LateWritesDropped"] = new(Rule.Available, new(Nodes: 3, Spares: 2), LateReplicaCourses.PauseJoiners),
-        ["StaleNotAllowed"] = new(Rule.Available, LateReplicaCourses.SlowDetection, LateReplicaCourses.ReadStaleBesidePausedMajority),
+        ["StaleNotAllowed"] = new(
+            Rule.Available, LateReplicaCourses.SlowDetection, LateReplicaCourses.ReadStaleBesidePausedMajority),
         ["RemovalsLowerQuorums"] = new(Rule.StrictQuorums, Three with { Shape = Five.Shape }, ReadBesideRemovalOfStranger),
         ["SmallRingsUnmarked"] = new(
             Rule.StrictQuorums, MemberScripts.OneNode, run => MemberScripts.ReadFromNewNodes(MemberScripts.BeginGrowth(run))),
