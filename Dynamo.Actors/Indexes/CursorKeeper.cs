@@ -55,6 +55,7 @@ internal sealed class CursorKeeper(DynamoClient client, FieldDefinition definiti
         if (_synced is not var (syncedMs, known)) return true;
         if (whole is not null && (whole.Fill, whole.StateAt(client.WallMs)) != (_stored?.Fill, _stored?.StateAt(client.WallMs)))
             return true;
+        if (whole is not null && whole.IsOverdueAfter(_stored, client.WallMs)) return true;
         // At multiples of the interval, so that the cursors of all indexes share commits.
         var intervalMs = (long)IndexCheckpoint.SaveInterval(changes != known).TotalMilliseconds;
         return client.WallMs / intervalMs != syncedMs / intervalMs;

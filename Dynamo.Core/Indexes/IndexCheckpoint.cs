@@ -25,6 +25,7 @@ public enum IndexState
 internal sealed record IndexCheckpoint(string Cursor, string? Origin, long? KeysRead, long? CaughtUpMs = null)
 {
     // An idle follower saves its checkpoint within 20 seconds.
+    private const long OverdueAfterMs = 20_000;
     private const long BehindAfterMs = 30_000;
 
     /// <summary>The time between two saves.</summary>
@@ -76,6 +77,16 @@ internal sealed record IndexCheckpoint(string Cursor, string? Origin, long? Keys
     public bool IsOfBuild(IndexCheckpoint other) => (Origin, Fill, Build) == (other.Origin, other.Fill, other.Build);
 
     public long? LagMs(long nowMs) => CaughtUpMs is { } at ? Math.Max(0, nowMs - at) : null;
+
+    /// <summary>
+    /// Whether this position must be saved at once. If an owner's restart has kept a regular save from advancing the
+    /// checkpoint, the index would look behind before the next one.
+    /// </summary>
+    public bool IsOverdueAfter(IndexCheckpoint? saved, long nowMs)
+    {
+        if (saved?.CaughtUpMs is not { } savedMs || CaughtUpMs is not { } ownMs) return false;
+        return ownMs > savedMs && nowMs - savedMs > OverdueAfterMs;
+    }
 
     /// <summary>Whether an index that was caught up at that time is still current.</summary>
     public static bool IsRecent(long caughtUpMs, long nowMs) => nowMs - caughtUpMs <= BehindAfterMs;

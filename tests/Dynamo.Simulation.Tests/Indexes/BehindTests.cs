@@ -101,6 +101,25 @@ public sealed class BehindTests
         Assert.Equal("a", index.Find());
     });
 
+    // The cursor of an idle index is saved every 15 seconds, and a restart may keep that save from advancing it.
+    [Theory]
+    [InlineData(4)]
+    [InlineData(5)]
+    public void A_rolling_restart_does_not_leave_an_idle_index_behind(int secondsUp) => Run(s =>
+    {
+        var index = new IndexStage(s, isDeclared: true);
+        index.CatchUp();
+        foreach (var node in s.Nodes.Concat(s.Nodes).Concat(s.Nodes))
+        {
+            s.Cluster.Stop(node, () => s.Cluster.World.At(TimeSpan.FromSeconds(2), () => s.Cluster.Start(node)));
+            for (var second = 0; second < 3 + secondsUp; second++)
+            {
+                s.Wait(1);
+                Assert.Equal(IndexState.Current, index.State);
+            }
+        }
+    });
+
     private static void KeepOneCopy(FeedStage s, string bucket)
     {
         var options = BucketOptions.Default with { Quorum = new QuorumRules(1, 1, 1) };
