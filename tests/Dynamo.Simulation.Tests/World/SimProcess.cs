@@ -116,6 +116,8 @@ public sealed class SimProcess(SimWorld world, string name, int port)
           # What has no answer to ride on is acknowledged by a deadline of the wall clock: never.
           remote.system-message-ack-piggyback-timeout = 1h
           remote.initial-system-message-delivery-timeout = 1h
+          # This timer runs in wall time, and would fire on the thread pool.
+          remote.command-ack-timeout = infinite
           # A process that ends itself is taken out of the world by the cluster, not by the threads of a shutdown.
           coordinated-shutdown { run-by-clr-shutdown-hook = off, run-by-actor-system-terminate = off, terminate-actor-system = off }
         }

@@ -63,6 +63,7 @@ public sealed class SimTransport : Transport
 
     /// <summary>
     /// <see cref="ForceDisassociate"/> closes the connections dialled to an address, and gives up dials in progress. <see cref="DialCheck"/> is answered at once.
+    /// So is <see cref="WhoIs"/>, because Akka.Remote reports an unhandled command on the thread pool.
     /// </summary>
     public override Task<bool> ManagementCommand(object message)
     {
@@ -70,6 +71,11 @@ public sealed class SimTransport : Transport
         {
             var network = Process.World.Network;
             check.Answer(network.ListenerAt(check.Address) is not null && !network.IsCut(Process, network.MachineAt(check.Address)));
+            return Task.FromResult(true);
+        }
+        if (message is WhoIs request)
+        {
+            request.Answer(null);
             return Task.FromResult(true);
         }
         if (Process.World.KeepsLinks || message is not ForceDisassociate { Address: var remote }) return Task.FromResult(false);

@@ -1,9 +1,11 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Remote;
 using Akka.Util;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Simulation.Tests.World;
 
@@ -99,6 +101,31 @@ public sealed class WorldTests
             world.RunFor(TimeSpan.FromMilliseconds(50));
         }
         Assert.InRange(world.Network.Process("n1").Dials - sent, 5, 11);
+    }
+
+    /// <summary>If the transport leaves a command unhandled, Akka.Remote reports that on the thread pool.</summary>
+    [Fact]
+    public void Transport_commands_get_their_results_on_the_thread_of_the_world()
+    {
+        var world = new SimWorld(1);
+        var system = Start(world, "n1");
+        var peer = new Address("akka.sim", "dynamo", "n2", world.Network.Add("n2").Port);
+        var worlds = new ConcurrentQueue<SimWorld?>();
+
+        TransportCommands.Identify(system, peer, _ => worlds.Enqueue(SimWorld.Current));
+        TransportCommands.CheckDial(system, peer, _ => worlds.Enqueue(SimWorld.Current));
+        world.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.Equal([world, world], worlds);
+    }
+
+    /// <summary>Akka.Remote measures this timeout in wall time, and a process may be killed before it takes a command.</summary>
+    [Fact]
+    public void Transport_commands_have_no_timeout()
+    {
+        var system = Start(new SimWorld(1), "n1");
+
+        Assert.Equal(Timeout.InfiniteTimeSpan, new RemoteSettings(system.Settings.Config).CommandAckTimeout);
     }
 
     private static ActorSystem Start(SimWorld world, string name, string config = "") =>
