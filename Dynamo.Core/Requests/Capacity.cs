@@ -95,10 +95,22 @@ internal sealed class Capacity(int least, int usual, int max, TimeSpan target)
     // The age of the oldest requests of which more than half are open. Those that began under a former limit say nothing about this one.
     private TimeSpan MedianTime()
     {
-        for (var step = Math.Max(_cutAt + 1, _now - _cohorts.Length + 1); step < _now; step++)
-            if (CohortOf(step) is var cohort && cohort.Step == step && cohort.Open * 2 > cohort.Begun) return (_now - step) * Step;
-        return TimeSpan.Zero;
+        var age = TimeSpan.Zero;
+        var (open, ended) = (0, 0);
+        for (var step = _now - 1; step > Math.Max(_cutAt, _now - _cohorts.Length); step--)
+        {
+            var cohort = CohortOf(step);
+            if (cohort.Step != step) continue;
+            open += cohort.Open;
+            ended += cohort.Begun - cohort.Open;
+            // A small cohort may have met one slow node by chance, so the requests since then must confirm it.
+            if (cohort.Open * 2 > cohort.Begun && IsClearMajority(open, ended)) age = (_now - step) * Step;
+        }
+        return age;
     }
+
+    // A count varies by chance, by about its square root.
+    private static bool IsClearMajority(int count, int others) => count > others + (3 * Math.Sqrt(others));
 
     private static long StepOf(TimeSpan time) => time.Ticks / Step.Ticks;
 

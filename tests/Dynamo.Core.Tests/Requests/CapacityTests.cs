@@ -49,6 +49,19 @@ public sealed class CapacityTests
         Assert.Equal(Usual, _capacity.Limit);
     }
 
+    // Every third request goes to a node that does not respond, and each is alone in its cohort.
+    [Fact]
+    public void A_minority_of_stuck_requests_does_not_lower_the_limit()
+    {
+        var client = new Capacity(least: 1, usual: 8, max: 1000, Target);
+        for (var request = 0; request < 60; request++, Pass(client))
+        {
+            Assert.True(client.InFlight < client.Limit, $"request {request} finds no slot");
+            if (request % 3 == 0) client.Began(_now);
+            else Answer(client, 1);
+        }
+    }
+
     [Fact]
     public void Refused_requests_say_nothing_about_the_time_that_others_take()
     {
