@@ -1,8 +1,11 @@
 namespace Dynamo.Client.Proxy;
 
 /// <summary>The waiting calls and the load shedding of one party, such as an HTTP token.</summary>
-internal sealed class CallLane(Random random)
+internal sealed class CallLane(Random random, bool needsAllReplicas)
 {
+    /// <summary>A party has a second lane for such calls, so that its others can overtake them.</summary>
+    public bool NeedsAllReplicas => needsAllReplicas;
+
     public Queue<Call> Waiting { get; } = [];
 
     /// <summary>

@@ -16,10 +16,9 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
     // Of hundreds of clients each may have only a few, and all may begin at once. Where answers are fast, the limit rises within milliseconds.
     private const int Usual = 8;
     private static readonly TimeSpan LaneLife = TimeSpan.FromSeconds(10);
-    private readonly Capacity _capacity = new(least: 1, Math.Min(Usual, maxInFlight), maxInFlight, target);
-    private readonly FairShares<CallLane> _shares = new();
-    private readonly CallLane _own = new(random);
-    private readonly Dictionary<object, CallLane> _lanes = [];
+    private readonly Bulkhead<CallLane> _slots = new(Math.Min(Usual, maxInFlight), maxInFlight, target);
+    private readonly CallLane _own = new(random, needsAllReplicas: false);
+    private readonly Dictionary<(object? Party, bool NeedsAllReplicas), CallLane> _lanes = [];
 
     // The lanes with waiting calls, which take turns.
     private readonly Queue<CallLane> _turns = [];
@@ -29,15 +28,17 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
     private TimeSpan? _openedAt;
     private int _waiting;
 
-    public int InFlight => _capacity.InFlight;
+    public int InFlight => _slots.InFlight;
 
     /// <summary>Requests in flight once all that may begin now have begun.</summary>
-    public int SoonInFlight => Math.Min(InFlight + _waiting, _capacity.Limit);
+    public int SoonInFlight(CallLane lane) => Math.Min(InFlight + _waiting, _slots.LimitOf(lane.NeedsAllReplicas));
 
-    public CallLane LaneOf(Call call, TimeSpan now)
+    public CallLane LaneOf(Call call, bool needsAllReplicas, TimeSpan now)
     {
-        if (call.Request.Quorum is not RequestSettings { Party: { } party }) return _own;
-        var lane = CollectionsMarshal.GetValueRefOrAddDefault(_lanes, party, out _) ??= new(random);
+        var party = (call.Request.Quorum as RequestSettings)?.Party;
+        if (party is null && !needsAllReplicas) return _own;
+        ref var lane = ref CollectionsMarshal.GetValueRefOrAddDefault(_lanes, (party, needsAllReplicas), out _);
+        lane ??= new(random, needsAllReplicas);
         lane.UsedAt = now;
         return lane;
     }
@@ -55,7 +56,7 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
             var lane = _turns.Dequeue();
             var next = lane.Next.Peek();
             isLate = (now - (next.Made > openedAt ? next.Made : openedAt)).Ticks > next.Timeout.Ticks / 2;
-            call = isLate || _shares.Admits(lane, _capacity.Limit) ? lane.Next.Dequeue() : null;
+            call = isLate || _slots.Admits(lane, lane.NeedsAllReplicas) ? lane.Next.Dequeue() : null;
             if (lane.Next.Count > 0) _turns.Enqueue(lane);
             if (call is null) continue;
             _waiting--;
@@ -68,8 +69,7 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
     public void Began(Call call, TimeSpan now)
     {
         (call.Began, call.IsInFlight) = (now, true);
-        _capacity.Began(now);
-        _shares.Began(call.Lane);
+        _slots.Began(call.Lane, call.Lane.NeedsAllReplicas, now);
     }
 
     /// <summary>A call has its outcome.</summary>
@@ -77,16 +77,14 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
     {
         if (!call.IsInFlight) return;
         call.IsInFlight = false;
-        _shares.Ended(call.Lane);
-        if (isRefused) _capacity.Refused(call.Began);
-        else _capacity.Ended(call.Began, isAnswered: true);
+        _slots.Ended(call.Lane, call.Lane.NeedsAllReplicas, call.Began, isRefused);
     }
 
     /// <summary>Queues a refused call again, if this client can relieve the nodes by sending fewer at a time.</summary>
     public bool TryRequeue(Call call, string refusal)
     {
         var isBusy = call.Refusal is not null || InFlight + _waiting + _refused.Count >= Usual;
-        if (!isBusy || _capacity.Limit == 1) return false;
+        if (!isBusy || _slots.LimitOf(call.Lane.NeedsAllReplicas) == 1) return false;
         call.Restart(refusal);
         _refused.Enqueue(call);
         return true;
@@ -95,10 +93,10 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
     /// <summary>Call every 100 ms, or a little more often.</summary>
     public void Tick(TimeSpan now)
     {
-        _capacity.Tick(now);
+        _slots.Tick(now);
         while (_refused.TryDequeue(out var call)) Add(call, goesFirst: true);
-        foreach (var (party, lane) in _lanes)
-            if (now - lane.UsedAt > LaneLife) _lanes.Remove(party);
+        foreach (var (key, lane) in _lanes)
+            if (now - lane.UsedAt > LaneLife) _lanes.Remove(key);
     }
 
     private void Add(Call call, bool goesFirst)

@@ -147,7 +147,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         {
             if (call.IsOver || call.Cancellation.IsCancellationRequested) continue;
             _calls.Add(call);
-            call.Lane = _queue.LaneOf(call, now);
+            call.Lane = _queue.LaneOf(call, _cluster.NeedsAllReplicas(call.Request), now);
             _starvation.Ran(call.Made, now);
             if (now >= call.Deadline) End(call, Failures.Unsent(call, _queue.InFlight));
             else if (!call.IsFollowUp && call.Lane.Shedding.Shed(now) is { } shed) End(call, shed);
@@ -189,7 +189,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     }
 
     private NodeId? SharingNode(Call call, BucketOptions bucket, TimeSpan now) => SharedRequests.Include(call.Request, bucket)
-        ? _router.Sharing(call.Request.Key, bucket.Quorum.N, _backlogOf, _queue.SoonInFlight, now) : null;
+        ? _router.Sharing(call.Request.Key, bucket.Quorum.N, _backlogOf, _queue.SoonInFlight(call.Lane), now) : null;
 
     private void Do(Call call, CallStep step)
     {

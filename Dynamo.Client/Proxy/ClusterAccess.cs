@@ -176,6 +176,10 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     /// <summary>The options of the key's bucket.</summary>
     public BucketOptions OptionsOf(StorageKey key) => Directory!.State.OptionsOf(key.Bucket, Directory.Defaults);
 
+    /// <summary>False while the directory is unknown.</summary>
+    public bool NeedsAllReplicas(ClientRequest request) =>
+        Directory is { } directory && request.NeedsAllReplicas(directory.State, directory.Defaults);
+
     /// <summary>A node that does not know a bucket as linearizable would serve a stale read of it.</summary>
     public StaleReads StaleOf(ClientRequest request) =>
         request.Stale == StaleReads.Allowed && IsLinearizable(request) ? StaleReads.Never : request.Stale;

@@ -21,6 +21,12 @@ public sealed record QuorumRules(int N, int R, int W, int PR = 0, int PW = 0, in
 
     public static readonly QuorumRules Default = new(3, 2, 2);
 
+    /// <summary>A read waits for the slowest of the N replicas.</summary>
+    internal bool ReadsAll => Math.Max(R, PR) >= N;
+
+    /// <summary>A write waits for the slowest of the N replicas.</summary>
+    internal bool WritesAll => Math.Max(W, Math.Max(PW, DW)) >= N;
+
     /// <exception cref="BadQuorumException">A number is out of range; the message names both.</exception>
     internal QuorumRules Checked()
     {

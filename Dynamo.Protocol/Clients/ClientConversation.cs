@@ -41,7 +41,7 @@ internal abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides 
     /// <summary>Null: the request does not go around a slow replica.</summary>
     internal Steering? SteeringIn(BucketOptions bucket)
     {
-        var quorum = Quorum.IsNone ? bucket.Quorum : Quorum.ReplaceIn(bucket.Quorum.Within(Quorum.N ?? bucket.Quorum.N));
+        var quorum = QuorumIn(bucket);
         return this switch
         {
             GetRequest => Steering.OfGet(quorum),
@@ -51,6 +51,25 @@ internal abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides 
             _ => null,
         };
     }
+
+    /// <summary>Whether the request's quorum can spare no replica, so that one slow replica holds it up.</summary>
+    internal bool NeedsAllReplicas(ClusterState state, BucketOptions defaults)
+    {
+        var bucket = BucketName;
+        // While N changes, a request may need each of the former primaries. Only a node's own client knows the moves.
+        if (state.OpenMoveOf(bucket) is not null) return true;
+        var quorum = QuorumIn(state.OptionsOf(bucket, defaults));
+        return this switch
+        {
+            PutRequest { Terms: null or { Condition: PutCondition.None, Operation: null } } => quorum.WritesAll,
+            // Conditions and updates of data types read first.
+            PutRequest => quorum.WritesAll || quorum.ReadsAll,
+            _ => quorum.ReadsAll,
+        };
+    }
+
+    private QuorumRules QuorumIn(BucketOptions bucket) =>
+        Quorum.IsNone ? bucket.Quorum : Quorum.ReplaceIn(bucket.Quorum.Within(Quorum.N ?? bucket.Quorum.N));
 }
 
 internal sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded = false)

@@ -1,3 +1,4 @@
+using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Xunit.Abstractions;
 
@@ -62,6 +63,7 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 700),
         () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 1000),
         () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 1400),
+        () => CrowdingCourses.ReadBesidePausedFormerPrimary(isInsideNode: true),
     ];
 
     /// <summary>Such scripts that take more than ten seconds.</summary>

@@ -1,3 +1,4 @@
+using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -16,7 +17,13 @@ internal sealed record KnownFault(string Name, Func<SimulationRun> Script, Func<
 /// </summary>
 internal static class KnownFaults
 {
-    public static IReadOnlyList<KnownFault> All { get; } = [];
+    public static IReadOnlyList<KnownFault> All { get; } =
+    [
+        new(
+            "crowded-out-while-n-changes",
+            () => CrowdingCourses.ReadBesidePausedFormerPrimary(isInsideNode: false),
+            (found, _) => found.Text.StartsWith(CrowdingCourses.CrowdedOutByMove, StringComparison.Ordinal)),
+    ];
 
     /// <returns>Null: the violation is new.</returns>
     public static string? NameOf(Violation found, SimWorld world) => All.FirstOrDefault(fault => fault.Signature(found, world))?.Name;

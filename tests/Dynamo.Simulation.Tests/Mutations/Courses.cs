@@ -65,6 +65,7 @@ internal static class Courses
         ["OperationIdsUnseen"] = new(Rule.UpdatesApplyOnce, WalletCourse.Options, WalletCourse.DebitThroughFaults),
         ["CallersShareOneQueue"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodSharedClient),
         ["BucketsShareOneLimit"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodCoordinators),
+        ["FullQuorumsUnseen"] = new(Rule.Available, CrowdingCourses.WriteAll, CrowdingCourses.WriteAllBesideHungDisk),
         ["StopsUnannounced"] = new(Rule.Available, StopCourses.Options, StopCourses.StopBesideDeadMember),
         ["ClientsNotTold"] = new(Rule.Available, new(Nodes: 3), StopCourses.PutFromIdleClient),
         ["StoppingNodesVote"] = new(Rule.StoppingNodesAbstain, RestartCourses.FourNodes, RestartCourses.ReadDuringHandoff),

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Serialization;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.DataTypes;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -145,6 +146,7 @@ internal sealed class WatchedSerializer : SerializerWithStringManifest, IDirectS
                 answers with { Kept = answers.Kept.RemoveAll(kept => kept.IsCovered) },
             (WireMutation.OptionsNotAwaited, ClusterDirectory directory) =>
                 directory with { State = directory.State.Merge(_world.Cluster!.State) },
+            (WireMutation.FullQuorumsUnseen, ClusterDirectory directory) => directory with { Defaults = BucketOptions.Default },
             (WireMutation.FencesStayAtContact, ClusterDirectory directory) when _process.Name == BackupMutations.RestoreProcess =>
                 directory with { State = directory.State.Merge(_world.Cluster!.Nodes[0].FullState), Unreachable = [] },
             (WireMutation.DropSkipsHints, HintKeys hints) => hints with { Keys = [] },

@@ -302,6 +302,9 @@ public enum WireMutation
     /// <summary>A coordinator takes all requests for those of one bucket.</summary>
     BucketsShareOneLimit,
 
+    /// <summary>A client does not learn that the default quorum needs all replicas.</summary>
+    FullQuorumsUnseen,
+
     /// <summary>On the fast path, a put keeps its value in the receive buffer, which is then overwritten.</summary>
     FastPathKeepsBuffer,
 
