@@ -33,15 +33,24 @@ internal static class RoundedNumbers
         sharedPaths.IntersectWith(rewrittenNumbers.Select(number => number.Path));
         var (before, after) = (BySlot(storedNumbers, sharedPaths), BySlot(rewrittenNumbers, sharedPaths));
         var updated = BySlot(NumbersIn(written), sharedPaths);
-        // Equal numbers at one path cannot be told apart, so any that the update keeps may be the rounded one.
-        var kept = after.Where(entry => updated.ContainsKey(entry.Key))
-            .ToLookup(entry => (entry.Key.Path, entry.Value.Vicinity), entry => entry.Value);
+        var nearby = after.ToLookup(entry => (entry.Key.Path, entry.Value.Vicinity), entry => entry.Value);
         foreach (var (slot, lost) in before.Where(entry => !after.ContainsKey(entry.Key)))
         {
-            var nearby = kept[(slot.Path, lost.Vicinity)];
-            if (nearby.Any() && !nearby.Any(next => IsSpellingOf(lost, next))) return lost;
+            // A number halfway between two floats may be rounded into the vicinity of either.
+            float[] vicinities = [MathF.BitDecrement(lost.Vicinity), lost.Vicinity, MathF.BitIncrement(lost.Vicinity)];
+            var rounded = NearestTo(lost, [.. vicinities.SelectMany(vicinity => nearby[(slot.Path, vicinity)])]);
+            if (rounded.Any(number => IsSpellingOf(lost, number))) continue;
+            // Equal numbers at one path cannot be told apart, so any that the update keeps may be the rounded one.
+            if (rounded.Any(number => updated.ContainsKey(new(slot.Path, number.Value, Occurrence: 0)))) return lost;
         }
         return null;
+    }
+
+    // Numbers with more digits than a double has may be equally near.
+    private static Number[] NearestTo(Number stored, Number[] numbers)
+    {
+        var least = numbers.Min(number => (double?)number.DistanceTo(stored));
+        return [.. numbers.Where(number => number.DistanceTo(stored) == least)];
     }
 
     // A rewrite may spell a name in another way, so the paths that only one text has count as one.
@@ -54,13 +63,12 @@ internal static class RoundedNumbers
     private static bool IsSpellingOf(Number stored, Number written)
     {
         if (written.Value == stored.Value) return true;
-        var invariant = CultureInfo.InvariantCulture;
-        string[] spellings =
-        [
-            double.Parse(written.Text, invariant).ToString("G17", invariant), written.Single.ToString("G9", invariant),
-            ((double)written.Single).ToString("R", invariant), ((double)written.Single).ToString("G17", invariant),
-        ];
-        return Array.Exists(spellings, spelling => SortKeyFormat.EncodeNumber(spelling) == stored.Value);
+        // An integer may be an id or a count, of which every digit matters.
+        if (!stored.Text.AsSpan().ContainsAny('.', 'e', 'E')) return false;
+        if (stored.Is(written.Double, "G17")) return true;
+        var isFloat = written.Is(written.Single, "R");
+        var widened = (double)written.Single;
+        return isFloat && (stored.Is(written.Single, "G9") || stored.Is(widened, "R") || stored.Is(widened, "G17"));
     }
 
     private static bool HasLongNumber(ReadOnlySpan<byte> json)
@@ -108,8 +116,16 @@ internal static class RoundedNumbers
     /// <param name="Single">The nearest float.</param>
     public sealed record Number(string Field, string Path, string Text, string Value, float Single)
     {
-        /// <summary>The same for a number and its rounded value.</summary>
+        /// <summary>The same for a number and its rounded value, or the next float.</summary>
         public float Vicinity => Math.Abs(Single) < Tiny ? 0 : Single;
+
+        public double Double { get; } = double.Parse(Text, CultureInfo.InvariantCulture);
+
+        public double DistanceTo(Number other) => Math.Abs(Double - other.Double);
+
+        /// <summary>Whether the other number has this value when it is printed in that format.</summary>
+        public bool Is(IFormattable other, string format) =>
+            SortKeyFormat.EncodeNumber(other.ToString(format, CultureInfo.InvariantCulture)) == Value;
     }
 
     /// <summary>Identifies a number across the texts. Equal numbers at one path are counted from 0.</summary>

@@ -28,6 +28,9 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
     [InlineData("""{"cost":1.2345678901234567e-25}""", "1.2345678901234567e-25 of the field 'cost'")]
     [InlineData("""{"cost":1e-30}""", "1e-30 of the field 'cost'")]
     [InlineData("""{"marks":[9007199254740993,9007199254740992]}""", "9007199254740993 of the field 'marks'")]
+    [InlineData("""{"cost":5.551115123125783e-17}""", "5.551115123125783e-17 of the field 'cost'")]
+    [InlineData("""{"samples":[1073741824]}""", "1073741824 of the field 'samples'")]
+    [InlineData("""{"level":9007199791611905}""", "9007199791611905 of the field 'level'")]
     public async Task An_update_that_would_round_a_number_is_refused(string stored, string place)
     {
         await node.Client.OverwriteAsync(new(_key, Readings.Name), Encoding.UTF8.GetBytes(stored));
@@ -77,16 +80,40 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
         await AssertRefusedAsync<Dictionary<string, double>>(stored, numbers => new(numbers!) { [changed] = 5 });
     }
 
+    [Theory]
+    [InlineData("[1799432240.0999999,1799432241.5]")]
+    [InlineData("[1799432240.123456789012,1799432241.5]")]
+    public async Task An_update_may_remove_a_long_number_beside_a_similar_one(string stored) =>
+        Assert.Equal(1799432241.5, Assert.Single(await UpdatedAsync<double[]>(stored, times => times![1..])));
+
+    [Fact]
+    public async Task An_update_may_remove_a_tiny_number_beside_zero() =>
+        Assert.Equal(0m, Assert.Single(await UpdatedAsync<decimal[]>("[5.551115123125783e-17,0]", costs => costs![1..])));
+
+    [Fact]
+    public async Task An_update_may_remove_a_number_that_a_set_had_twice()
+    {
+        const string Stored = "[1799432240001,1799432240001,1799432240002]";
+
+        var marks = await UpdatedAsync<HashSet<double>>(Stored, marks => [.. marks!.Where(mark => mark != 1799432240001)]);
+
+        Assert.Equal(1799432240002, Assert.Single(marks));
+    }
+
     [Fact]
     public Task A_model_whose_only_fractions_are_keys_is_checked_too() =>
         AssertRefusedAsync<Dictionary<double, int>>("""{"9007199254740993":1}""", counts => new(counts!) { [1] = 5 });
 
-    private async Task AssertRefusedAsync<T>(string stored, Func<T?, T> change)
+    private async Task<T> UpdatedAsync<T>(string stored, Func<T?, T> change)
     {
         var bucket = node.Client.Bucket("readings", DynamoCodec.Document<T>());
         await node.Client.OverwriteAsync(new(_key, bucket.Name), Encoding.UTF8.GetBytes(stored));
+        return (await bucket.UpdateAsync(_key, change)).Value!;
+    }
 
-        var refusal = await Assert.ThrowsAsync<NotSupportedException>(() => bucket.UpdateAsync(_key, change));
+    private async Task AssertRefusedAsync<T>(string stored, Func<T?, T> change)
+    {
+        var refusal = await Assert.ThrowsAsync<NotSupportedException>(() => UpdatedAsync(stored, change));
 
         Assert.Contains("would round the stored number 9007199254740993", refusal.Message, StringComparison.Ordinal);
     }
