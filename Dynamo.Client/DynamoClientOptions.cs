@@ -68,8 +68,8 @@ public sealed record DynamoClientOptions
 
     /// <summary>
     /// Requests in flight at a time, at least 1; others wait in the client, for half of their timeout at most. While requests take long, fewer are in flight: more
-    /// than the nodes can answer would only make each of them slower. Requests whose quorum needs all replicas may have as
-    /// many again.
+    /// than the nodes can answer would only make each of them slower. Conditional writes, and requests whose quorum needs
+    /// all replicas, may together have as many again.
     /// </summary>
     public int MaxInFlight { get; init; } = 1000;
 

@@ -1,10 +1,10 @@
 namespace Dynamo.Client.Proxy;
 
 /// <summary>The waiting calls and the load shedding of one party, such as an HTTP token.</summary>
-internal sealed class CallLane(Random random, bool needsAllReplicas)
+internal sealed class CallLane(Random random, bool waitsForSlowNode)
 {
     /// <summary>A party has a second lane for such calls, so that its others can overtake them.</summary>
-    public bool NeedsAllReplicas => needsAllReplicas;
+    public bool WaitsForSlowNode => waitsForSlowNode;
 
     public Queue<Call> Waiting { get; } = [];
 

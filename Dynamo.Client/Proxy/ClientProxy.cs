@@ -147,7 +147,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         {
             if (call.IsOver || call.Cancellation.IsCancellationRequested) continue;
             _calls.Add(call);
-            call.Lane = _queue.LaneOf(call, _cluster.NeedsAllReplicas(call.Request), now);
+            call.Lane = _queue.LaneOf(call, _cluster.WaitsForSlowNode(call.Request), now);
             _starvation.Ran(call.Made, now);
             if (now >= call.Deadline) End(call, Failures.Unsent(call, _queue.InFlight));
             else if (!call.IsFollowUp && call.Lane.Shedding.Shed(now) is { } shed) End(call, shed);

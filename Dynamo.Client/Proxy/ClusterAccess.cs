@@ -177,8 +177,8 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     public BucketOptions OptionsOf(StorageKey key) => Directory!.State.OptionsOf(key.Bucket, Directory.Defaults);
 
     /// <summary>False while the directory is unknown.</summary>
-    public bool NeedsAllReplicas(ClientRequest request) =>
-        Directory is { } directory && request.NeedsAllReplicas(directory.State, directory.Defaults);
+    public bool WaitsForSlowNode(ClientRequest request) =>
+        Directory is { } directory && request.WaitsForSlowNode(directory.State, directory.Defaults);
 
     /// <summary>A node that does not know a bucket as linearizable would serve a stale read of it.</summary>
     public StaleReads StaleOf(ClientRequest request) =>

@@ -52,8 +52,8 @@ internal abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides 
         };
     }
 
-    /// <summary>Whether the request's quorum can spare no replica, so that one slow replica holds it up.</summary>
-    internal bool NeedsAllReplicas(ClusterState state, BucketOptions defaults)
+    /// <summary>Whether one slow replica can hold the request up for its whole timeout.</summary>
+    internal bool WaitsForSlowNode(ClusterState state, BucketOptions defaults)
     {
         var bucket = BucketName;
         // While N changes, a request may need each of the former primaries. Only a node's own client knows the moves.
@@ -61,9 +61,11 @@ internal abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides 
         var quorum = QuorumIn(state.OptionsOf(bucket, defaults));
         return this switch
         {
-            PutRequest { Terms: null or { Condition: PutCondition.None, Operation: null } } => quorum.WritesAll,
-            // Conditions and updates of data types read first.
-            PutRequest => quorum.WritesAll || quorum.ReadsAll,
+            // Only the first replica decides a condition.
+            PutRequest { Terms.Condition: not PutCondition.None } => true,
+            // An update of a data type reads first.
+            PutRequest { Terms.Operation: not null } => quorum.WritesAll || quorum.ReadsAll,
+            PutRequest => quorum.WritesAll,
             _ => quorum.ReadsAll,
         };
     }

@@ -10,44 +10,44 @@ public sealed class BulkheadTests
     private readonly Bulkhead<string> _slots = new(Usual, max: 1000, Target);
 
     [Fact]
-    public void Stuck_requests_that_need_all_replicas_lower_only_their_own_limit()
+    public void Stuck_requests_that_wait_for_a_slow_node_lower_only_their_own_limit()
     {
-        Begin(Usual, needsAllReplicas: true);
+        Begin(Usual, waitsForSlowNode: true);
 
         _slots.Tick(Start + (2 * Target));
 
-        Assert.Equal(Usual / 2, _slots.LimitOf(needsAllReplicas: true));
-        Assert.True(_slots.LimitOf(needsAllReplicas: false) >= Usual);
-        Assert.False(_slots.Admits(Party, needsAllReplicas: true));
-        Assert.True(_slots.Admits(Party, needsAllReplicas: false));
+        Assert.Equal(Usual / 2, _slots.LimitOf(waitsForSlowNode: true));
+        Assert.True(_slots.LimitOf(waitsForSlowNode: false) >= Usual);
+        Assert.False(_slots.Admits(Party, waitsForSlowNode: true));
+        Assert.True(_slots.Admits(Party, waitsForSlowNode: false));
     }
 
     [Fact]
     public void Stuck_ordinary_requests_lower_both_limits_but_take_no_slot_of_the_others()
     {
-        Begin(Usual, needsAllReplicas: false);
+        Begin(Usual, waitsForSlowNode: false);
 
         _slots.Tick(Start + (2 * Target));
 
-        Assert.Equal(Usual / 2, _slots.LimitOf(needsAllReplicas: true));
-        Assert.Equal(Usual / 2, _slots.LimitOf(needsAllReplicas: false));
-        Assert.True(_slots.Admits(Party, needsAllReplicas: true));
+        Assert.Equal(Usual / 2, _slots.LimitOf(waitsForSlowNode: true));
+        Assert.Equal(Usual / 2, _slots.LimitOf(waitsForSlowNode: false));
+        Assert.True(_slots.Admits(Party, waitsForSlowNode: true));
     }
 
     [Fact]
-    public void A_prompt_ordinary_request_makes_room_for_one_that_needs_all_replicas()
+    public void A_prompt_ordinary_request_makes_room_for_one_that_waits_for_a_slow_node()
     {
-        Begin(Usual, needsAllReplicas: true);
+        Begin(Usual, waitsForSlowNode: true);
 
-        Begin(1, needsAllReplicas: false);
-        _slots.Ended(Party, needsAllReplicas: false, Start, isRefused: false);
+        Begin(1, waitsForSlowNode: false);
+        _slots.Ended(Party, waitsForSlowNode: false, Start, isRefused: false);
 
-        Assert.True(_slots.Admits(Party, needsAllReplicas: true));
+        Assert.True(_slots.Admits(Party, waitsForSlowNode: true));
         Assert.Equal(Usual, _slots.InFlight);
     }
 
-    private void Begin(int requests, bool needsAllReplicas)
+    private void Begin(int requests, bool waitsForSlowNode)
     {
-        for (var i = 0; i < requests; i++) _slots.Began(Party, needsAllReplicas, Start);
+        for (var i = 0; i < requests; i++) _slots.Began(Party, waitsForSlowNode, Start);
     }
 }

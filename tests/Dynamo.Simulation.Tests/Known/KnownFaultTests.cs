@@ -64,6 +64,7 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 1000),
         () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 1400),
         () => CrowdingCourses.ReadBesidePausedFormerPrimary(isInsideNode: true),
+        CrowdingCourses.PutIfAbsentBesidePausedFirstReplica,
     ];
 
     /// <summary>Such scripts that take more than ten seconds.</summary>

@@ -19,18 +19,21 @@ internal static class CrowdingCourses
     public static IEnumerable<Violation> WriteAllBesideHungDisk(ScriptedRun run)
     {
         var client = run.Cluster.Client("shared", resendsPuts: false);
-        var failures = FailedGets(run, client, HangDisk, async key =>
+        var failures = FailedGets(run, client, () => run.Nodes[0].Disk.IsHung = true, async key =>
             (await client.TryPutAsync(new(key, "busy"), new byte[1], DynamoContext.None)).Error);
         return failures.Select(failure => new Violation(Rule.Available, $"a get beside puts with W = N: {failure}"));
     }
 
-    /// <summary>A third of the puts have the node with the hung disk as their first replica.</summary>
-    public static string[] PutIfAbsentBesideHungDisk()
+    /// <summary>All puts are for one key, whose first replica is paused.</summary>
+    public static SimulationRun PutIfAbsentBesidePausedFirstReplica()
     {
-        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        using var run = new ScriptedRun(Scenario.Usual, LateReplicaCourses.SlowDetection);
         var client = run.Cluster.Client("shared", resendsPuts: false);
-        return FailedGets(run, client, HangDisk, async key =>
-            (await client.TryPutIfAbsentAsync(new(key, "busy"), new byte[1])).Error);
+        var hot = new DynamoKey("hot", "busy");
+        var first = run.Cluster.PrimariesOf(DynamoClient.Stored(hot))[0];
+        var failures = FailedGets(run, client, first.Process.Pause, async _ =>
+            (await client.TryPutIfAbsentAsync(hot, new byte[1])).Error as DynamoUnavailableException);
+        return run.Summary([.. failures.Select(failure => new Violation(Rule.Available, $"a get beside conditions: {failure}"))]);
     }
 
     /// <summary>N has risen from 2 to 3 and W was 1, so a get of that bucket needs both former primaries.</summary>
@@ -44,7 +47,7 @@ internal static class CrowdingCourses
         run.Cluster.World.StallsRepair = true;
         run.Cluster.Finish(buckets.SetQuorumAsync(new(3, 2, 2), Workload.Plain));
         var client = isInsideNode ? ClientOf(run.Nodes[1]) : run.Cluster.Client("shared", resendsPuts: false);
-        var failures = FailedGets(run, client, node => node.Process.Pause(), async key =>
+        var failures = FailedGets(run, client, run.Nodes[0].Process.Pause, async key =>
             (await client.TryGetAsync(new(key, Workload.Plain))).Error);
         return run.Summary([.. failures.Select(failure => new Violation(Rule.Available, $"{CrowdedOutByMove}: {failure}"))]);
     }
@@ -52,17 +55,15 @@ internal static class CrowdingCourses
     private static DynamoClient ClientOf(SimNode node) => DynamoClient.In(
         node.Process.System!, new() { Contacts = [node.Address], IsNodeOwned = true }, node.Process.World.Stream("own client"));
 
-    private static void HangDisk(SimNode node) => node.Disk.IsHung = true;
-
     private static string[] FailedGets(
-        ScriptedRun run, DynamoClient client, Action<SimNode> slowDown, Func<string, Task<DynamoException?>> send)
+        ScriptedRun run, DynamoClient client, Action slowDown, Func<string, Task<DynamoException?>> send)
     {
         var gets = new List<Task<DynamoResult<GetResult>>>();
         var others = new List<Task<DynamoException?>>();
         run.Pass(3);
         for (var i = 0; i < Seconds * RequestsPerSecond; i++)
         {
-            if (i == RequestsPerSecond) slowDown(run.Nodes[0]);
+            if (i == RequestsPerSecond) slowDown();
             if (i % RequestsPerGet == 0) gets.Add(client.TryGetAsync(new($"k{i}", "quiet")));
             else others.Add(send($"k{i}"));
             run.Pass(1.0 / RequestsPerSecond);

@@ -52,10 +52,6 @@ public sealed class HungDiskTests
             range => primaries[1].Engine!.Gaps.Overlaps(range.First, range.Last));
     });
 
-    [Fact]
-    public void Conditional_puts_that_wait_for_the_disk_crowd_out_no_get() =>
-        Assert.Empty(OwnThread.Run(CrowdingCourses.PutIfAbsentBesideHungDisk));
-
     // Overdue requests are swept only now and then, so some of these commits end between the deadline and the sweep.
     [Fact]
     public void An_acknowledgement_after_the_deadline_completes_no_quorum() => Run(stage =>

@@ -5,26 +5,26 @@ using Dynamo.Core.Versioning;
 
 namespace Dynamo.Protocol.Tests;
 
-/// <summary>Which requests wait for the slowest replica.</summary>
-public sealed class FullQuorumTests
+/// <summary>Which requests cannot go around a slow replica.</summary>
+public sealed class SlowReplicaTests
 {
     private static readonly StorageKey Key = StorageKey.Of("k");
 
     public static TheoryData<QuorumOverrides, string> Cases => new()
     {
-        { QuorumOverrides.None, "" },
+        { QuorumOverrides.None, "conditional put" },
         { new(R: 3), "get, conditional put" },
         { new(PR: 3), "get, conditional put" },
         { new(W: 3), "put, conditional put" },
         { new(PW: 3), "put, conditional put" },
         { new(DW: 3), "put, conditional put" },
         { new(N: 2), "get, put, conditional put" },
-        { new(N: 5, R: 3, W: 3), "" },
+        { new(N: 5, R: 3, W: 3), "conditional put" },
     };
 
     [Theory]
     [MemberData(nameof(Cases), DisableDiscoveryEnumeration = true)]
-    public void A_request_needs_all_replicas_if_a_quorum_that_it_uses_is_N(QuorumOverrides quorum, string expected)
+    public void A_request_waits_if_it_has_a_condition_or_a_quorum_of_N(QuorumOverrides quorum, string expected)
     {
         var put = new PutRequest(1, Key, Context: default, Value: default, IsDelete: false, WriteId: 1, quorum, TimeoutMs: 1000);
         (string Name, ClientRequest Request)[] requests =
@@ -34,8 +34,8 @@ public sealed class FullQuorumTests
             ("conditional put", put with { Terms = new(PutCondition.IfAbsent) }),
         ];
 
-        var needingAll = requests.Where(named => named.Request.NeedsAllReplicas(ClusterState.Empty, BucketOptions.Default));
+        var waiting = requests.Where(named => named.Request.WaitsForSlowNode(ClusterState.Empty, BucketOptions.Default));
 
-        Assert.Equal(expected, string.Join(", ", needingAll.Select(named => named.Name)));
+        Assert.Equal(expected, string.Join(", ", waiting.Select(named => named.Name)));
     }
 }
