@@ -25,7 +25,7 @@ internal sealed class Query
         (_context, _call, _request) = (context, call, (QueryRequest)call.Request);
         var (bucket, partition) = (_request.Key.Bucket, context.View.Ring.PartitionOf(_request.Key.Token));
         var rules = _request.Quorum.Over(context.OptionsOf(bucket).Quorum);
-        _rules = rules with { R = Math.Max(rules.R, rules.PR) };
+        _rules = rules with { R = rules.NodesPerRead };
         _quorum = new(context, _request, bucket, partition, [(bucket, _rules)]);
     }
 

@@ -25,7 +25,10 @@ public record QuorumOverrides(int? N = null, int? R = null, int? W = null, int? 
 
     /// <summary>The rules of one request. Numbers that it leaves to the bucket shrink with a smaller N of its own.</summary>
     /// <exception cref="BadQuorumException">The numbers do not fit together.</exception>
-    internal QuorumRules Over(QuorumRules bucket) => IsNone ? bucket : ReplaceIn(bucket.Within(N ?? bucket.N)).Checked();
+    internal QuorumRules Over(QuorumRules bucket) => IsNone ? bucket : UncheckedOver(bucket).Checked();
+
+    /// <summary>As <see cref="Over"/>, also if the numbers do not fit together.</summary>
+    internal QuorumRules UncheckedOver(QuorumRules bucket) => IsNone ? bucket : ReplaceIn(bucket.Within(N ?? bucket.N));
 
     /// <summary>The rules with these numbers replaced, unchecked.</summary>
     internal QuorumRules ReplaceIn(QuorumRules rules) => IsMajority && QuorumRules.Majority(rules.N) is var majority

@@ -21,11 +21,11 @@ public sealed record QuorumRules(int N, int R, int W, int PR = 0, int PW = 0, in
 
     public static readonly QuorumRules Default = new(3, 2, 2);
 
-    /// <summary>A read waits for the slowest of the N replicas.</summary>
-    internal bool ReadsAll => Math.Max(R, PR) >= N;
+    /// <summary>The number of nodes that must respond to a read.</summary>
+    internal int NodesPerRead => Math.Max(R, PR);
 
-    /// <summary>A write waits for the slowest of the N replicas.</summary>
-    internal bool WritesAll => Math.Max(W, Math.Max(PW, DW)) >= N;
+    /// <summary>The number of nodes that must respond to a write.</summary>
+    internal int NodesPerWrite => Math.Max(W, Math.Max(PW, DW));
 
     /// <exception cref="BadQuorumException">A number is out of range; the message names both.</exception>
     internal QuorumRules Checked()

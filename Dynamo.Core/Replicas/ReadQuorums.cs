@@ -22,7 +22,7 @@ internal static class ReadQuorums
         var isStrict = purpose is ReadPurpose.Get or ReadPurpose.Page ? rules.PR > 0 : purpose != ReadPurpose.QueriedGet;
         var current = purpose switch
         {
-            ReadPurpose.Page or ReadPurpose.Export => PageGroups(replicas, Math.Max(rules.R, rules.PR), isStrict),
+            ReadPurpose.Page or ReadPurpose.Export => PageGroups(replicas, rules.NodesPerRead, isStrict),
             ReadPurpose.Restore => replicas.Groups(rules.W).Select(w => w with { Needed = w.Nodes.Length - w.Needed + 1 }),
             ReadPurpose.Feed => Majorities(replicas),
             _ => [],

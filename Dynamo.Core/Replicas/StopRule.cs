@@ -76,8 +76,7 @@ internal sealed class StopRule(ClusterState state, BucketOptions defaults, IRead
         NodeId[] stopping, ImmutableArray<NodeId> others, int partition, QuorumRules quorum, bool isVolatile)
     {
         if (isVolatile && others.IsEmpty && stopping is [var node]) return [$"{node} holds the only copy of some keys in memory"];
-        var (reads, writes) = isVolatile ? (quorum.N, quorum.N)
-            : (Math.Max(quorum.R, quorum.PR), Math.Max(quorum.W, Math.Max(quorum.PW, quorum.DW)));
+        var (reads, writes) = isVolatile ? (quorum.N, quorum.N) : (quorum.NodesPerRead, quorum.NodesPerWrite);
         if (Math.Min(Math.Max(reads, writes), others.Length + stopping.Length - 1) > others.Length)
             return [$"{string.Join(" and ", stopping)} hold replicas of the same partition"];
         return Incomplete(others, reads, partition)

@@ -41,7 +41,7 @@ internal abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides 
     /// <summary>Null: the request does not go around a slow replica.</summary>
     internal Steering? SteeringIn(BucketOptions bucket)
     {
-        var quorum = QuorumIn(bucket);
+        var quorum = Quorum.UncheckedOver(bucket.Quorum);
         return this switch
         {
             GetRequest => Steering.OfGet(quorum),
@@ -58,20 +58,17 @@ internal abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides 
         var bucket = BucketName;
         // While N changes, a request may need each of the former primaries. Only a node's own client knows the moves.
         if (state.OpenMoveOf(bucket) is not null) return true;
-        var quorum = QuorumIn(state.OptionsOf(bucket, defaults));
+        var quorum = Quorum.UncheckedOver(state.OptionsOf(bucket, defaults).Quorum);
         return this switch
         {
             // Only the first replica decides a condition.
             PutRequest { Terms.Condition: not PutCondition.None } => true,
             // An update of a data type reads first.
-            PutRequest { Terms.Operation: not null } => quorum.WritesAll || quorum.ReadsAll,
-            PutRequest => quorum.WritesAll,
-            _ => quorum.ReadsAll,
+            PutRequest { Terms.Operation: not null } => Math.Max(quorum.NodesPerWrite, quorum.NodesPerRead) >= quorum.N,
+            PutRequest => quorum.NodesPerWrite >= quorum.N,
+            _ => quorum.NodesPerRead >= quorum.N,
         };
     }
-
-    private QuorumRules QuorumIn(BucketOptions bucket) =>
-        Quorum.IsNone ? bucket.Quorum : Quorum.ReplaceIn(bucket.Quorum.Within(Quorum.N ?? bucket.Quorum.N));
 }
 
 internal sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded = false)

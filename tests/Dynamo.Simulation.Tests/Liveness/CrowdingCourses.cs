@@ -41,11 +41,7 @@ internal static class CrowdingCourses
     public static SimulationRun ReadBesidePausedFormerPrimary(bool isInsideNode)
     {
         using var run = new ScriptedRun(Scenario.Usual, LateReplicaCourses.SlowDetection);
-        var buckets = Simulation.BucketOperatorOf(run.Cluster, run.Workload, Scenario.Usual);
-        run.Cluster.Finish(buckets.SetQuorumAsync(new(2, 2, 1), Workload.Plain));
-        run.Pass(30);
-        run.Cluster.World.StallsRepair = true;
-        run.Cluster.Finish(buckets.SetQuorumAsync(new(3, 2, 2), Workload.Plain));
+        LateReplicaCourses.BeginRaisingN(run, former: new(2, 2, 1));
         var client = isInsideNode ? ClientOf(run.Nodes[1]) : run.Cluster.Client("shared", resendsPuts: false);
         var failures = FailedGets(run, client, run.Nodes[0].Process.Pause, async key =>
             (await client.TryGetAsync(new(key, Workload.Plain))).Error);

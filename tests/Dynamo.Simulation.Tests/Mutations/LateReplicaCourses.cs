@@ -1,3 +1,4 @@
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
@@ -16,13 +17,19 @@ internal static class LateReplicaCourses
     /// <summary>N has risen from 1 to 3, and each key is still on its former primary alone.</summary>
     public static IEnumerable<Violation> PauseFormerPrimary(ScriptedRun run)
     {
+        BeginRaisingN(run, former: new(1, 1, 1), Keys);
+        return SendDuringPause(run, run.Nodes[..1], ShortPauseSeconds, key => new(Verb.Get, key));
+    }
+
+    /// <summary>Writes the keys under the former quorums, and raises N to 3. The move stays open.</summary>
+    public static void BeginRaisingN(ScriptedRun run, QuorumRules former, params Key[] keys)
+    {
         var buckets = Simulation.BucketOperatorOf(run.Cluster, run.Workload, Scenario.Usual);
-        run.Cluster.Finish(buckets.SetQuorumAsync(new(1, 1, 1), Workload.Plain));
+        run.Cluster.Finish(buckets.SetQuorumAsync(former, Workload.Plain));
         run.Pass(30);
-        run.Put(Keys);
+        run.Put(keys);
         run.Cluster.World.StallsRepair = true;
         run.Cluster.Finish(buckets.SetQuorumAsync(new(3, 2, 2), Workload.Plain));
-        return SendDuringPause(run, run.Nodes[..1], ShortPauseSeconds, key => new(Verb.Get, key));
     }
 
     /// <summary>Some keys have both joiners among their new primaries.</summary>
