@@ -49,7 +49,7 @@ public sealed class CapacityTests
         Assert.Equal(Usual, _capacity.Limit);
     }
 
-    // Every third request goes to a node that does not respond, and each is alone in its cohort.
+    // Of five requests, two in a row go to a node that does not respond. Each request is alone in its cohort.
     [Fact]
     public void A_minority_of_stuck_requests_does_not_lower_the_limit()
     {
@@ -57,7 +57,7 @@ public sealed class CapacityTests
         for (var request = 0; request < 60; request++, Pass(client))
         {
             Assert.True(client.InFlight < client.Limit, $"request {request} finds no slot");
-            if (request % 3 == 0) client.Began(_now);
+            if (request % 5 < 2) client.Began(_now);
             else Answer(client, 1);
         }
     }
