@@ -1,4 +1,4 @@
-# docker build -f ops/docker/Dockerfile -t akkadynamo:0.15.0 .
+# docker build -f ops/docker/Dockerfile -t akkadynamo:0.16.0 .
 FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /src
 COPY . .

@@ -2,7 +2,7 @@
 # Once, to create the cluster: docker compose -f ops/docker/compose.yml exec n1 dynamo admin init
 # Then, on the host: dynamo put cart:1 apple --contact 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102
 x-node: &node
-  image: akkadynamo:0.15.0
+  image: akkadynamo:0.16.0
   # The node sizes its caches by this limit.
   mem_limit: 1g
   # The drain of a node takes a few seconds.

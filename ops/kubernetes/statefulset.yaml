@@ -52,7 +52,7 @@ spec:
               podAffinityTerm: { labelSelector: { matchLabels: { app: dynamo } }, topologyKey: kubernetes.io/hostname }
       containers:
         - name: node
-          image: akkadynamo:0.15.0
+          image: akkadynamo:0.16.0
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           # The node sizes its caches by the memory limit. A CPU limit would throttle it into timeouts.
           resources: { requests: { cpu: "1", memory: 2Gi }, limits: { memory: 2Gi } }
