@@ -5,6 +5,9 @@ public sealed class DynamoLease : IAsyncDisposable
 {
     private const int RenewalsPerTtl = 3;
 
+    // Timers do not notice a suspend, so the wall clock is read at least this often.
+    private static readonly TimeSpan ClockCheckInterval = TimeSpan.FromSeconds(1);
+
     private readonly LeaseKey _key;
     private readonly ClientClock _clock;
     private readonly Lock _gate = new();
@@ -14,10 +17,12 @@ public sealed class DynamoLease : IAsyncDisposable
     private readonly CancellationTokenSource _lost = new();
 
     private readonly Task _renewing;
-    private TimeSpan _until;
+
+    // Null: the lease has ended, whatever the clocks say later.
+    private LeaseDeadline? _until;
     private int _isDisposed;
 
-    internal DynamoLease(LeaseKey key, ClientClock clock, long fence, TimeSpan until)
+    internal DynamoLease(LeaseKey key, ClientClock clock, long fence, LeaseDeadline until)
     {
         _key = key;
         _clock = clock;
@@ -27,25 +32,32 @@ public sealed class DynamoLease : IAsyncDisposable
         _ = ExpireAsync();
     }
 
-    /// <summary>Higher than that of every earlier holder. Store it with each write that the lease protects.</summary>
+    /// <summary>
+    /// Higher than that of every earlier holder, and at least the time of the take in Unix milliseconds. Store it in
+    /// 64 bits with each write that the lease protects.
+    /// </summary>
     public long Fence { get; }
 
     /// <summary>
-    /// Whether the lease is still held, by the monotonic clock. After a pause of the process this is false at once, while
-    /// <see cref="Lost"/> waits for a timer. It never becomes true again.
+    /// Whether the lease is still held, by the monotonic clock and by the wall clock. This is false at once after a pause
+    /// of the process or a suspend of its machine, and never becomes true again.
     /// </summary>
-    public bool IsHeld => TimeLeft > TimeSpan.Zero;
+    /// <remarks>Before it returns false, it cancels <see cref="Lost"/>, which may run that token's callbacks.</remarks>
+    public bool IsHeld
+    {
+        get
+        {
+            if (HasTimeLeft) return true;
+            SignalLoss();
+            return false;
+        }
+    }
 
     /// <summary>Is cancelled when the lease is lost or disposed.</summary>
     public CancellationToken Lost => _lost.Token;
 
-    private TimeSpan TimeLeft
-    {
-        get
-        {
-            lock (_gate) return _ending.IsCancellationRequested ? TimeSpan.Zero : _until - _clock.Now;
-        }
-    }
+    /// <summary>As <see cref="IsHeld"/>, for threads that must not run the holder's callbacks.</summary>
+    internal bool HasTimeLeft => TimeLeft() > TimeSpan.Zero;
 
     /// <summary>Releases the lease. If the cluster does not respond, this returns all the same, and the lease expires.</summary>
     public async ValueTask DisposeAsync()
@@ -71,7 +83,7 @@ public sealed class DynamoLease : IAsyncDisposable
         try
         {
             do await _clock.PauseAsync(_key.Ttl / RenewalsPerTtl, stop).ConfigureAwait(false);
-            while (IsHeld && TryExtend(await retry.RunAsync(() => _key.TryRenewAsync(stop)).ConfigureAwait(false)));
+            while (HasTimeLeft && TryExtend(await retry.RunAsync(() => _key.TryRenewAsync(stop)).ConfigureAwait(false)));
         }
         catch (Exception e) when (e is DynamoException or OperationCanceledException or ObjectDisposedException)
         {
@@ -80,23 +92,49 @@ public sealed class DynamoLease : IAsyncDisposable
         _ending.CancelInline();
     }
 
-    private bool TryExtend(TimeSpan? until)
+    private TimeSpan TimeLeft()
     {
         lock (_gate)
         {
-            if (until is null || !IsHeld) return false;
-            _until = until.Value;
+            var left = _until?.LeftOn(_clock) ?? TimeSpan.Zero;
+            if (left > TimeSpan.Zero && !_ending.IsCancellationRequested) return left;
+            _until = null;
+            return TimeSpan.Zero;
+        }
+    }
+
+    private bool TryExtend(LeaseDeadline? until)
+    {
+        lock (_gate)
+        {
+            if (until is null || !HasTimeLeft) return false;
+            _until = until;
             return true;
         }
     }
 
     private async Task ExpireAsync()
     {
-        var left = TimeLeft;
-        while (left > TimeSpan.Zero && await _clock.TryPauseAsync(left, _ending.Token).ConfigureAwait(false)) left = TimeLeft;
+        for (var left = TimeLeft(); left > TimeSpan.Zero; left = TimeLeft())
+        {
+            var pause = left < ClockCheckInterval ? left : ClockCheckInterval;
+            if (!await _clock.TryPauseAsync(pause, _ending.Token).ConfigureAwait(false)) break;
+        }
         _ending.CancelInline();
         // The holder's callbacks may block, so they must not run on the scheduler's thread.
         await _clock.Yield();
-        _lost.CancelInline();
+        SignalLoss();
+    }
+
+    private void SignalLoss()
+    {
+        try
+        {
+            _lost.CancelInline();
+        }
+        catch (AggregateException)
+        {
+            // A callback of the holder has thrown. The others have run, and the lease is lost all the same.
+        }
     }
 }

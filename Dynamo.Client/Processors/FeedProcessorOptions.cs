@@ -11,6 +11,9 @@ public sealed record FeedProcessorOptions
     /// <summary>How long the other instances wait for one that has died, from 1 second to 1 day.</summary>
     public TimeSpan LeaseTtl { get; init; } = DynamoLeases.DefaultTtl;
 
-    /// <summary>The start of the keys. With another prefix than before, the processor starts over.</summary>
+    /// <summary>
+    /// The start of the keys, which must be the same in all instances. With another prefix than before, the processor
+    /// starts over.
+    /// </summary>
     public string Prefix { get; init; } = "";
 }

@@ -20,6 +20,8 @@ public sealed class LeaseUsers(Tally tally)
 
     public List<Violation> Violations { get; } = [];
 
+    public int Taken => _taken.Count;
+
     public int RefusedWrites { get; private set; }
 
     public async Task RunAsync(DynamoClient client, Func<bool> isOver)

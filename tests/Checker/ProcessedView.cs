@@ -13,10 +13,17 @@ public sealed class ProcessedView(Tally tally) : IFeedHandler<string>
     public const string Bucket = "source";
 
     private readonly Dictionary<string, string> _values = [];
+    private readonly HashSet<Violation> _refusedHolders = [];
     private long _fence;
     private int _calls;
 
     public int StartsOver { get; private set; }
+
+    /// <summary>The calls that have returned at once, because the lease was lost.</summary>
+    public int AbandonedCalls { get; private set; }
+
+    /// <summary>Runs once, as the handler's next call begins. Returns the lease that this call sees.</summary>
+    public Func<DynamoLease, DynamoLease>? BeforeNextCall { get; set; }
 
     public static DynamoBucket<string> SourceOf(IDynamoClient client) =>
         client.Bucket(Bucket, DynamoCodec.Text, ConflictResolver.LastWriter((string value) => value));
@@ -31,11 +38,11 @@ public sealed class ProcessedView(Tally tally) : IFeedHandler<string>
         }
     }
 
-    public async Task RunAsync(DynamoClient client, CancellationToken stop)
+    public async Task RunAsync(DynamoClient client, CancellationToken stop, string name = "view")
     {
-        using var health = new ProcessorHealth(client.Clock, Bucket, "view");
+        using var health = new ProcessorHealth(client.Clock, Bucket, name);
         var options = new FeedProcessorOptions { LeaseBucket = LeaseUsers.Bucket, LeaseTtl = LeaseUsers.Ttl };
-        await new FeedProcessor<string>(SourceOf(client), "view", this, options, health, NullLogger.Instance).RunAsync(stop);
+        await new FeedProcessor<string>(SourceOf(client), name, this, options, health, NullLogger.Instance).RunAsync(stop);
     }
 
     /// <summary>Call once the writes and the faults are over, while a processor runs.</summary>
@@ -43,7 +50,7 @@ public sealed class ProcessedView(Tally tally) : IFeedHandler<string>
     {
         await client.PauseAsync(3 * LeaseUsers.Ttl, default);
         var source = SourceOf(client);
-        List<Violation> found = [];
+        List<Violation> found = [.. _refusedHolders];
         foreach (var key in (await source.ListAsync().ToListAsync()).Union(_values.Keys).ToArray())
         {
             if (tally.Judges(Rule.ProcessorsMirror) && (await source.GetAsync(key)).Value != _values.GetValueOrDefault(key))
@@ -55,6 +62,13 @@ public sealed class ProcessedView(Tally tally) : IFeedHandler<string>
     public Task HandleAsync(IReadOnlyList<VersionedChange<string>> changes, DynamoLease lease, CancellationToken cancellation)
     {
         if (++_calls % 17 == 0) throw new IOException("the view is down");
+        lease = BeforeNextCall?.Invoke(lease) ?? lease;
+        BeforeNextCall = null;
+        if (!lease.IsHeld)
+        {
+            AbandonedCalls++;
+            return Task.CompletedTask;
+        }
         Admit(lease);
         foreach (var change in changes)
         {
@@ -72,6 +86,15 @@ public sealed class ProcessedView(Tally tally) : IFeedHandler<string>
         return Task.CompletedTask;
     }
 
-    private void Admit(DynamoLease lease) =>
-        _fence = lease.Fence >= _fence ? lease.Fence : throw new InvalidOperationException("a former holder is fenced off");
+    private void Admit(DynamoLease lease)
+    {
+        if (lease.Fence >= _fence)
+        {
+            _fence = lease.Fence;
+            return;
+        }
+        if (tally.Judges(Rule.ProcessorsMirror, lease.IsHeld))
+            _refusedHolders.Add(new(Rule.ProcessorsMirror, $"the view has seen the fence {_fence}, and refuses its holder's {lease.Fence}"));
+        throw new InvalidOperationException("a former holder is fenced off");
+    }
 }

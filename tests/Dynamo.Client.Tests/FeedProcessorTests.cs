@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Reflection;
 using System.Threading.Channels;
 using Dynamo.Client.Leases;
 using Dynamo.Client.Processors;
@@ -8,6 +9,7 @@ using Dynamo.Cluster.Tests;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Dynamo.Client.Tests;
 
@@ -21,7 +23,9 @@ public sealed class FeedProcessorTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task It_retries_a_failing_handler_says_so_and_resumes_at_its_cursor_after_a_restart()
     {
-        await using var services = Services().AddDynamoFeedProcessor<string, Handler>("copy", "notes").BuildServiceProvider();
+        // The mended key is read once the lease has been released.
+        var options = new FeedProcessorOptions { LeaseTtl = TimeSpan.FromSeconds(5) };
+        await using var services = Services().AddDynamoFeedProcessor<string, Handler>("copy", "notes", options).BuildServiceProvider();
         Assert.Empty(await services.SetUpDynamoBucketsAsync());
         var notes = services.GetRequiredService<DynamoBucket<string>>();
         await notes.OverwriteAsync("a", "poison");
@@ -40,6 +44,33 @@ public sealed class FeedProcessorTests(OneNode node) : IClassFixture<OneNode>
         await processor.StartAsync(default);
         while (await NextAsync() is var call and not "b = 2") Assert.Equal("a = 1", call);
         await processor.StopAsync(default);
+    }
+
+    [Fact]
+    public async Task A_cursor_with_a_sibling_from_another_cluster_starts_over()
+    {
+        var client = DispatchProxy.Create<IDynamoClient, LossyClient>();
+        var faults = (LossyClient)client;
+        faults.Inner = node.Client;
+        await node.Admin.SetLinearizableAsync(node.Address, "feed-processors", isLinearizable: true, Limit);
+        await node.Admin.SetFeedAsync(node.Address, "joined", TimeSpan.FromHours(1), Limit);
+        var source = client.Bucket("joined", DynamoCodec.Text);
+        await source.OverwriteAsync("a", "1");
+        using var health = new ProcessorHealth(ClientClock.Real, "joined", "copy");
+        using var stop = new CancellationTokenSource();
+        var processor = new FeedProcessor<string>(source, "copy", new Handler(_calls.Writer), new(), health, NullLogger.Instance);
+        var running = processor.RunAsync(stop.Token);
+        await Waiting.UntilAsync(async () => (await health.CheckHealthAsync(new())).Status == HealthStatus.Healthy, Limit);
+        Assert.Equal("start over", await NextAsync());
+
+        faults.Siblings[new("joined/copy", "feed-processors") { Sort = "cursor" }] =
+            """{"fence":7,"cursor":"now","caughtUp":"2027-01-01T00:00:00Z"}""";
+        await source.OverwriteAsync("a", "2");
+
+        while (await NextAsync() is var call and not "start over") Assert.StartsWith("a = ", call, StringComparison.Ordinal);
+        Assert.Equal("a = 2", await NextAsync());
+        await stop.CancelAsync();
+        await running.WaitAsync(Limit);
     }
 
     [Fact]

@@ -20,6 +20,7 @@ public sealed class LeaseTests(OneNode node) : IClassFixture<OneNode>, IAsyncLif
     [Fact]
     public async Task A_second_contender_is_refused_or_waits_and_gets_a_higher_number()
     {
+        var began = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         var first = (await node.Client.TakeLeaseAsync(Bucket, _name, ttl: TimeSpan.FromHours(1)))!;
         Assert.Null(await node.Client.TakeLeaseAsync(Bucket, _name));
         var waiting = node.Client.TakeLeaseAsync(Bucket, _name, waitFor: Limit);
@@ -29,7 +30,39 @@ public sealed class LeaseTests(OneNode node) : IClassFixture<OneNode>, IAsyncLif
 
         await using var second = await waiting;
         Assert.Equal((false, true), (first.IsHeld, first.Lost.IsCancellationRequested));
-        Assert.Equal((1, 2), (first.Fence, second!.Fence));
+        Assert.InRange(first.Fence, began, second!.Fence - 1);
+    }
+
+    [Fact]
+    public async Task The_highest_of_a_fences_siblings_counts()
+    {
+        var client = DispatchProxy.Create<IDynamoClient, LossyClient>();
+        var faults = (LossyClient)client;
+        faults.Inner = node.Client;
+        var first = (await client.TakeLeaseAsync(Bucket, _name))!;
+        await first.DisposeAsync();
+        var highest = first.Fence + (long)TimeSpan.FromDays(1).TotalMilliseconds;
+        faults.Siblings[new(_name, Bucket) { Sort = "fence" }] = $"{highest}";
+
+        await using var second = await client.TakeLeaseAsync(Bucket, _name);
+
+        Assert.Equal(highest + 1, second!.Fence);
+    }
+
+    [Fact]
+    public async Task A_lease_that_has_two_holders_is_lost_and_cannot_be_taken()
+    {
+        var client = DispatchProxy.Create<IDynamoClient, LossyClient>();
+        var faults = (LossyClient)client;
+        faults.Inner = node.Client;
+        await using var lease = (await client.TakeLeaseAsync(Bucket, _name, ttl: TimeSpan.FromSeconds(6)))!;
+        var lost = new TaskCompletionSource();
+        await using var registration = lease.Lost.Register(lost.SetResult);
+
+        faults.Siblings[new(_name, Bucket)] = "the holder in another cluster";
+
+        Assert.Null(await client.TakeLeaseAsync(Bucket, _name));
+        await lost.Task.WaitAsync(Limit);
     }
 
     [Theory]

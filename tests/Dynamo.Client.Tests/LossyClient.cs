@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Reflection;
+using System.Text;
 
 namespace Dynamo.Client.Tests;
 
@@ -12,6 +14,9 @@ public class LossyClient : DispatchProxy
 
     /// <summary>So many further puts without a condition fail, such as those of a ledger's lines.</summary>
     internal int FailedPlainPuts { get; set; }
+
+    /// <summary>Each key shows this further value until its next conditional put, as after another cluster's disk has joined.</summary>
+    internal ConcurrentDictionary<DynamoKey, string> Siblings { get; } = [];
 
     internal static DynamoException NoResponse() =>
         new DynamoUnavailableException("no answer") { IsTimeout = true, MayHaveTakenEffect = true };
@@ -28,6 +33,16 @@ public class LossyClient : DispatchProxy
         nameof(IDynamoClient.PutIfUnchangedAsync) when Puts.TryDequeue(out var fate) =>
             fate(() => (Task<PutResult>)targetMethod.Invoke(Inner, args)!),
         nameof(IDynamoClient.PutAsync) when FailedPlainPuts-- > 0 => Task.FromException<PutResult>(NoResponse()),
+        nameof(IDynamoClient.GetAsync) when Siblings.TryGetValue((DynamoKey)args![0]!, out var sibling) =>
+            WithSiblingAsync((Task<GetResult>)targetMethod.Invoke(Inner, args)!, sibling),
+        nameof(IDynamoClient.PutIfUnchangedAsync) when Siblings.TryRemove((DynamoKey)args![0]!, out _) =>
+            targetMethod.Invoke(Inner, args),
         _ => targetMethod.Invoke(Inner, args),
     };
+
+    private static async Task<GetResult> WithSiblingAsync(Task<GetResult> get, string sibling)
+    {
+        var got = await get;
+        return got with { Values = [.. got.Values, Encoding.UTF8.GetBytes(sibling)] };
+    }
 }

@@ -67,6 +67,8 @@ internal static class ApplicationCourses
         var (network, nodes) = (run.Cluster.World.Network, run.Nodes);
         _ = Start("app1");
         var second = Start("app2");
+        // Its fencing numbers must grow without the help of its clock.
+        network.Process("app2").ClockSkew = TimeSpan.FromHours(-1);
         run.Pass(3);
         run.Kill(nodes[0]);
         run.Start(nodes[0]);

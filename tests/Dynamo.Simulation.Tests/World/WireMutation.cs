@@ -421,4 +421,13 @@ public enum WireMutation
 
     /// <summary>A feed processor's saved cursor is ahead of its handler.</summary>
     CursorsSavedEarly,
+
+    /// <summary>A feed processor saves its cursor although its handler has seen that the lease is lost.</summary>
+    CursorsSavedUnheld,
+
+    /// <summary>The fencing numbers of a processor with a new name begin at 1.</summary>
+    RenamedFencesRestart,
+
+    /// <summary>The fencing numbers of a rebuilt cluster go on from those in its backup.</summary>
+    RestoredFencesRepeat,
 }
