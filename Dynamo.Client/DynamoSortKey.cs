@@ -30,6 +30,17 @@ public readonly record struct DynamoSortKey
     /// <summary>A number that sorts by its value. 1.0 and 1 give the same key.</summary>
     public static DynamoSortKey FromNumber(decimal number) => ParseNumber(number.ToString(CultureInfo.InvariantCulture));
 
+    /// <summary>
+    /// A number rounded to 15 significant digits and at most 28 places, so that 19.99 gives the key of 19.99m. Up to
+    /// .NET 10, a cast to decimal gave these digits. Since .NET 11 it keeps more, and so gives another key.
+    /// </summary>
+    /// <exception cref="DynamoBadRequestException">The number is NaN, or beyond the range of a decimal.</exception>
+    public static DynamoSortKey FromDouble(double number) => FromFloat(number, FloatDigits.OfDouble);
+
+    /// <summary>As <see cref="FromDouble"/>, with 7 significant digits.</summary>
+    /// <inheritdoc cref="FromDouble" path="/exception"/>
+    public static DynamoSortKey FromSingle(float number) => FromFloat(number, FloatDigits.OfSingle);
+
     /// <summary>As <see cref="FromNumber"/>, for any precision, such as "-12.5" or "1.2E+100".</summary>
     /// <exception cref="DynamoBadRequestException">The text is no number, or its exponent is beyond ±499.</exception>
     public static DynamoSortKey ParseNumber(string number) => SortKeyFormat.EncodeNumber(number)
@@ -80,6 +91,14 @@ public readonly record struct DynamoSortKey
     /// <summary>The key as text if it is valid UTF-8, and otherwise as hex after "0x".</summary>
     public override string ToString() => System.Text.Unicode.Utf8.IsValid(Bytes.Span)
         ? Encoding.UTF8.GetString(Bytes.Span) : $"0x{Convert.ToHexStringLower(Bytes.Span)}";
+
+    private static DynamoSortKey FromFloat(double number, int digits)
+    {
+        if (FloatDigits.Round(number, digits) is { } rounded) return ParseNumber(rounded);
+        var shown = number.ToString(CultureInfo.InvariantCulture);
+        throw DynamoBadRequestException.Of(
+            new($"{shown} is not within the range of a decimal: encode a larger number by {nameof(ParseNumber)}", "sort"));
+    }
 }
 
 /// <summary>Writes a <see cref="DynamoSortKey"/> as base64, as the bytes of a <see cref="DynamoKey"/> are.</summary>
