@@ -21,7 +21,10 @@ public sealed partial class DynamoClient
     /// <param name="query">The collection, and the items wanted.</param>
     /// <param name="settings">R, and the timeout of one page.</param>
     /// <param name="cancellation">Ends the query.</param>
-    /// <exception cref="DynamoBadRequestException">A bound or the limit is invalid.</exception>
+    /// <exception cref="DynamoBadRequestException">
+    /// A bound or the limit is invalid, or a bound is not in the encoding of the items: see
+    /// <see cref="DynamoQuery.BoundsAreText"/>.
+    /// </exception>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public async IAsyncEnumerable<DynamoItem> QueryAsync(
         DynamoQuery query, RequestSettings? settings = null,
@@ -52,6 +55,19 @@ public sealed partial class DynamoClient
     {
         ArgumentNullException.ThrowIfNull(query);
         ArgumentNullException.ThrowIfNull(token);
+        var page = await ReadItemsAsync(query, token, settings, cancellation).ConfigureAwait(false);
+        if (token != "" || query.BoundsAreText || !query.HasBounds) return page;
+        // A bound in another encoding may also select nothing.
+        var stored = page.Items is [var first, ..]
+            ? first.Sort
+            : await SortBounds.ReadSampleAsync(this, query, fromEnd: true, settings, cancellation).ConfigureAwait(false);
+        SortBounds.Require(query, stored, isDelete: false);
+        return page;
+    }
+
+    private async Task<QueryPage> ReadItemsAsync(
+        DynamoQuery query, string token, RequestSettings? settings, CancellationToken cancellation)
+    {
         var (range, max, asked) = (query.ToRange(), query.PageSize(), settings ?? RequestSettings.Default);
         var least = query.LeastItem;
         range = QueryToken.Resume(token, least, range);

@@ -36,6 +36,24 @@ public sealed record DynamoQuery(DynamoKey Collection)
     /// </summary>
     public bool ErrorsPerItem { get; init; }
 
+    /// <summary>
+    /// The query takes any bound. By default it is refused if an item's sort key is an encoded number or time, and a bound
+    /// is not. Set this for text that may look encoded, such as "p1239". A delete still judges its bounds.
+    /// </summary>
+    public bool BoundsAreText { get; init; }
+
+    /// <summary>How a command or an HTTP request has written the bounds; null: they come from a .NET program.</summary>
+    internal SortNotation? Notation { get; init; }
+
+    internal bool HasBounds => (From ?? Above ?? To ?? Below) is not null;
+
+    /// <summary>The type that the caller has named for a part of the bounds; null: none.</summary>
+    internal SortType? TypeOfPart(int index)
+    {
+        if (BoundsAreText) return SortType.Text;
+        return Notation is { Types: var types } && index < types.Count ? types[index] : null;
+    }
+
     /// <summary>Stands for the collection in requests and page tokens.</summary>
     internal StorageKey LeastItem => (Collection with { Sort = new DynamoSortKey(new byte[1]) }).ToStorageKey();
 

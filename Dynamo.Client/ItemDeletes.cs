@@ -17,8 +17,7 @@ public static class ItemDeletes
     /// <param name="cancellation">Stops the call. Deletes in flight may still take effect.</param>
     /// <returns>The number of items deleted.</returns>
     /// <exception cref="DynamoBadRequestException">
-    /// The query is invalid, the prefix or a bound is empty, or an item's sort key is an encoded number, time or date
-    /// and a bound is neither that encoding nor its beginning.
+    /// The query is invalid, the prefix or a bound is empty, or a bound is not in the encoding of the items' sort keys.
     /// </exception>
     /// <exception cref="DynamoException">
     /// With <see cref="DynamoException.MayHaveTakenEffect"/> if any item may be gone. Its message has the count so far.
@@ -35,31 +34,26 @@ public static class ItemDeletes
         RefuseEmpty("to", query.To);
         RefuseEmpty("below", query.Below);
         var fresh = RequestSettings.Fresh(settings);
-        RefuseMismatch(query, await SortBounds.ReadFirstAsync(client, query, fresh, cancellation).ConfigureAwait(false));
-        var items = client.QueryAsync(query, fresh, cancellation).Select(Checked);
+        await JudgeBoundsAsync(client, query, fresh, cancellation).ConfigureAwait(false);
+        var items = client.QueryAsync(query with { BoundsAreText = true }, fresh, cancellation).Select(Checked);
         return await DeleteAsync(client, items, settings, cancellation).ConfigureAwait(false);
 
         // The collection's first item may have another shape than those in the range.
         DynamoItem Checked(DynamoItem item)
         {
-            RefuseMismatch(query, item.Sort);
+            SortBounds.Require(query, item.Sort, isDelete: true);
             return item;
         }
     }
 
-    /// <param name="query">Selects the items to delete.</param>
-    /// <param name="sort">The sort key that the bounds must fit; null: there is none.</param>
+    /// <summary>Judges the bounds by the collection's first item, since wrong bounds may also select nothing.</summary>
     /// <exception cref="DynamoBadRequestException">A bound is in another encoding.</exception>
-    internal static void RefuseMismatch(DynamoQuery query, DynamoSortKey? sort)
+    internal static async Task JudgeBoundsAsync(
+        IDynamoClient client, DynamoQuery query, RequestSettings settings, CancellationToken cancellation)
     {
-        if (sort is not { } stored) return;
-        if (SortBounds.Mismatches(query, stored).FirstOrDefault() is not var (field, part, encoding)) return;
-        var subject = part == 0 ? $"'{field}'" : $"part {part + 1} of '{field}'";
-        var reason = encoding == BoundMismatch.Date
-            ? $"{subject} is no date, so it does not compare with sort keys such as '{stored}': write it as they are written"
-            : $"{subject} is no encoded {encoding}, so it does not compare with sort keys such as '{stored}': "
-                + "encode it as they are, in .NET by DynamoSortKey.FromNumber or FromTime (docs/use/queries.md)";
-        throw DynamoBadRequestException.Of(new(reason, field));
+        var first = await SortBounds.ReadSampleAsync(client, query, fromEnd: false, settings, cancellation)
+            .ConfigureAwait(false);
+        SortBounds.Require(query, first, isDelete: true);
     }
 
     /// <returns>The number of items deleted.</returns>

@@ -5,59 +5,89 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Client;
 
-/// <summary>A bound that is not written in the encoding of the items' sort keys.</summary>
-/// <param name="Field">The bound's name, such as "below".</param>
-/// <param name="Part">The index of the tuple's part; 0 if the sort key is no tuple.</param>
-/// <param name="Encoding">"number", "time" or <see cref="Date"/>.</param>
-internal sealed record BoundMismatch(string Field, int Part, string Encoding)
-{
-    /// <summary>Text that begins with an ISO date, as an import without a sort type stores times.</summary>
-    public const string Date = "date";
-}
-
 /// <summary>
-/// Checks the bounds of a query against a sort key of its collection. Bounds compare as bytes, so one in another
-/// notation, such as 27 or 90d, selects all items or none.
+/// Judges the bounds of queries and deletes against the sort keys of their collection. Bounds compare as bytes, so one
+/// in another encoding, such as 27 or 90d, selects all items or none.
 /// </summary>
 internal static partial class SortBounds
 {
+    private const int YearLength = 4;
     private const int DateLength = 10;
     private const string LeastTime = "0001-01-01T00:00:00.0000000Z";
 
-    /// <summary>Reads the sort key that the bounds must fit: the first one with the query's prefix.</summary>
-    /// <returns>Null: the query has no bounds, or there is no such item.</returns>
-    public static async Task<DynamoSortKey?> ReadFirstAsync(
-        IDynamoClient client, DynamoQuery query, RequestSettings? settings, CancellationToken cancellation)
+    /// <summary>Reads a sort key to judge the bounds by, whether or not they select it.</summary>
+    /// <remarks>A read from the end need not pass the items that were deleted by age.</remarks>
+    /// <returns>Null: the query has no bounds, or no item was found.</returns>
+    public static async Task<DynamoSortKey?> ReadSampleAsync(
+        IDynamoClient client, DynamoQuery query, bool fromEnd, RequestSettings? settings, CancellationToken cancellation)
     {
-        if (!BoundsOf(query).Any()) return null;
-        var first = new DynamoQuery(query.Collection) { Prefix = query.Prefix, Limit = 1 };
-        var items = client.QueryAsync(first, settings, cancellation);
-        var item = await items.FirstOrDefaultAsync(cancellation).ConfigureAwait(false);
-        return item?.Sort;
+        if (!query.HasBounds) return null;
+        var sample = new DynamoQuery(query.Collection)
+        {
+            Prefix = query.Prefix ?? SharedParts(query),
+            Descending = fromEnd,
+            Limit = 1,
+        };
+        var page = await client.QueryPageAsync(sample, "", settings, cancellation).ConfigureAwait(false);
+        return page.Items is [var item] ? item.Sort : default(DynamoSortKey?);
     }
 
-    /// <summary>
-    /// Where a part of the stored key is an encoded number or time, the same part of each bound must be in that encoding.
-    /// A bound's last part may be the beginning of one, such as 2030-04. Text that begins with a date needs such a beginning too.
-    /// </summary>
-    public static IEnumerable<BoundMismatch> Mismatches(DynamoQuery query, DynamoSortKey stored)
+    /// <summary>Accepts any bounds if there is no sort key to judge them by.</summary>
+    /// <exception cref="DynamoBadRequestException">A bound does not compare with the sort key.</exception>
+    public static void Require(DynamoQuery query, DynamoSortKey? stored, bool isDelete)
+    {
+        if (stored is { } key && Judge(query, key, isDelete) is { } mismatch)
+            throw DynamoBadRequestException.Of(new(mismatch.Describe(key, query.Notation, isDelete), mismatch.Field));
+    }
+
+    /// <summary>Compares each bound with a stored sort key, part by part.</summary>
+    /// <returns>The first part that does not fit; null: all fit.</returns>
+    public static BoundMismatch? Judge(DynamoQuery query, DynamoSortKey stored, bool isDelete)
     {
         var storedParts = PartsOf(stored);
         foreach (var (field, bound) in BoundsOf(query))
         {
             var parts = PartsOf(bound);
-            foreach (var (index, (part, storedPart)) in parts.Zip(storedParts).Index())
+            for (var index = 0; index < Math.Min(parts.Length, storedParts.Length); index++)
             {
-                var isLast = index == parts.Length - 1;
-                if (IsNumber(storedPart) && !(isLast ? BeginsNumber(part) : IsNumber(part)))
-                    yield return new(field, index, "number");
-                if (IsTime(storedPart) && !(isLast ? BeginsTime(part) : IsTime(part)))
-                    yield return new(field, index, "time");
-                if (IsDatedText(storedPart) && !BeginsDate(part))
-                    yield return new(field, index, BoundMismatch.Date);
+                var type = query.TypeOfPart(index);
+                var isText = type is SortType.Text or SortType.Hex;
+                if (isText && !isDelete) continue;
+                var part = new BoundPart(field, parts[index], IsLast: index == parts.Length - 1, type);
+                if (FaultOf(part, storedParts[index]) is { } fault) return new(field, index, fault);
             }
         }
+        return null;
+
+        BoundFault? FaultOf(BoundPart bound, string item)
+        {
+            if (IsNumber(item)) return FitsNumbers(bound) ? null : BoundFault.NoNumber;
+            if (IsTime(item)) return FaultAgainstTimes(bound);
+            if (isDelete && IsDatedText(item) && !BeginsDate(bound.Text)) return BoundFault.NoDate;
+            if (!IsEncoded(bound)) return null;
+            // Other text, such as "#profile", may lie beside encoded items. Only its deletion would be a mistake.
+            var isPlainValue = IsDatedText(item) || SortKeyFormat.EncodeNumber(item) is not null;
+            var isRefused = isDelete
+                ? isPlainValue || query.ToRange().Contains(stored.Bytes.Span)
+                : isPlainValue && bound.Type is not null;
+            return isRefused ? BoundFault.PlainItems : null;
+        }
     }
+
+    private static bool FitsNumbers(BoundPart bound) =>
+        IsNumber(bound.Text) || (bound.IsLast && StartOfNumber().IsMatch(bound.Text));
+
+    private static BoundFault? FaultAgainstTimes(BoundPart bound)
+    {
+        if (IsTime(bound.Text)) return null;
+        // The beginning of a time sorts below that time: 'above' would include its item, and 'to' would miss it.
+        var mayBeShort = bound is { IsLast: true, Field: "from" or "below" } or { IsLast: true, Text: "" };
+        return mayBeShort && BeginsTime(bound.Text) ? null : BoundFault.NoTime;
+    }
+
+    // Text such as "o" or "p1239" looks like an encoded number by chance.
+    private static bool IsEncoded(BoundPart bound) =>
+        IsTime(bound.Text) || (IsNumber(bound.Text) && bound.Type is not (SortType.Text or SortType.Hex));
 
     private static IEnumerable<(string Field, DynamoSortKey Bound)> BoundsOf(DynamoQuery query)
     {
@@ -67,25 +97,34 @@ internal static partial class SortBounds
         if (query.Below is { } below) yield return ("below", below);
     }
 
+    // Tuples with other first parts cannot lie between the bounds, and their further parts may have other encodings.
+    private static DynamoSortKey? SharedParts(DynamoQuery query)
+    {
+        if ((query.From ?? query.Above, query.To ?? query.Below) is not ({ } lower, { } upper)) return null;
+        var shared = lower.Bytes[..lower.Bytes.Span.CommonPrefixLength(upper.Bytes.Span)];
+        var length = shared.Span.LastIndexOf((byte)' ') + 1;
+        return length > 0 ? new DynamoSortKey(shared[..length]) : default(DynamoSortKey?);
+    }
+
     // Numbers and times contain no escapes. A final '!' makes a bound follow all tuples that begin with its parts.
     private static string[] PartsOf(DynamoSortKey key) =>
         Encoding.Latin1.GetString(key.Bytes.Span).TrimEnd('!').Split(' ');
 
     private static bool IsNumber(string part) => Number().IsMatch(part);
 
-    private static bool BeginsNumber(string part) => IsNumber(part) || StartOfNumber().IsMatch(part);
+    private static bool IsTime(string part) => part.Length == LeastTime.Length
+        && DateTime.TryParseExact(part, SortKeyFormat.TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
 
-    private static bool IsTime(string part) =>
-        DateTime.TryParseExact(part, SortKeyFormat.TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
-
-    private static bool IsDatedText(string part) => part.Length >= DateLength && BeginsDate(part) && !IsTime(part);
+    private static bool IsDatedText(string part) => part.Length >= DateLength && BeginsDate(part);
 
     private static bool BeginsDate(string part) => BeginsTime(part[..Math.Min(part.Length, DateLength)]);
 
-    // Only the fraction may be cut within its digits: 90 is not meant as the year 9000, nor 2030-1 as October.
+    // A year needs its dash, since 3600 may be meant as seconds. Only the fraction may be cut within its digits:
+    // 2030-1 is not meant as October.
     private static bool BeginsTime(string part)
     {
         if (part.Length >= LeastTime.Length) return IsTime(part);
+        if (part.Length == YearLength) return false;
         var rest = LeastTime[part.Length..];
         var cutsField = part is [.., >= '0' and <= '9'] && char.IsAsciiDigit(rest[0]) && !part.Contains('.');
         return !cutsField && IsTime(part + rest);
@@ -97,4 +136,7 @@ internal static partial class SortBounds
 
     [GeneratedRegex(@"\A([np][0-9]*)?\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex StartOfNumber();
+
+    /// <summary>One part of a bound, with the type that the caller has named for it, if any.</summary>
+    private readonly record struct BoundPart(string Field, string Text, bool IsLast, SortType? Type);
 }

@@ -1,4 +1,5 @@
 using Dynamo.Cli.Options;
+using Dynamo.Client;
 
 namespace Dynamo.Cli.Bulk;
 

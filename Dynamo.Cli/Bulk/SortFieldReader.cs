@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Dynamo.Cli.Options;
 using Dynamo.Client;
+using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Bulk;
 
@@ -59,30 +60,31 @@ internal sealed partial class SortFieldReader(SortField sort, Action<string> war
 
     private static string Shown(string text) => text.Length > 50 ? $"{text[..50]}…" : text;
 
-    // Numbers that are padded with zeros, and times that begin with the year and are padded, are in order as text too.
-    private static string? TypeToSortBy(string text)
-    {
-        if (SortSyntax.Parse(text, SortType.Number) is not null) return ZeroPadded().IsMatch(text) ? null : "number";
-        if (TimeSyntax.HasOpenOrder(text)) return "time";
-        if (TimeSyntax.Default.Parse(text) is null) return null;
-        return PaddedDate().IsMatch(text) ? null : "time";
-    }
+    // Text misorders times by their offsets, fractions, padding and AM or PM, so only plain dates may stay text.
+    private static bool IsTimeButNoPlainDate(string text) => !PlainDate().IsMatch(text) && !IsNumber(text)
+        && (TimeText.HasOpenOrder(text) || OtherTime().IsMatch(text) || TimeText.Parse(text) is not null);
 
-    /// <exception cref="InvalidDataException">The file's first sort field is not in order as text.</exception>
+    private static bool IsNumber(string text) => SortKeyFormat.EncodeNumber(text.Trim()) is not null;
+
+    /// <exception cref="InvalidDataException">The field is a time, or the file's first one is a number.</exception>
     private DynamoSortKey Text(string text)
     {
         // Its record is rejected, so it tells nothing about the column.
         if (text == "") return DynamoSortKey.FromText(text);
-        if (_firstText is null && _firstType is null or SortType.Text && TypeToSortBy(text) is { } type)
-        {
-            throw new InvalidDataException(
-                $"the sort field \"{Path}\", '{Shown(text)}', looks like a {type}, which text would put out of order: "
-                + $"pass --sort-type {type} or --sort-type text (in a tuple, one for each --sort)");
-        }
-        if ((_firstText ??= text).Length != text.Length && _reported.Count == 0
-            && SortSyntax.Parse(_firstText, SortType.Number) is not null && SortSyntax.Parse(text, SortType.Number) is not null)
+        var isFirst = _firstText is null && _firstType is null or SortType.Text;
+        // Numbers that are padded with zeros are in order as text too.
+        if (isFirst && IsNumber(text) && !ZeroPadded().IsMatch(text)) throw NeedsType(text, SortType.Number);
+        if (IsTimeButNoPlainDate(text)) throw NeedsType(text, SortType.Time);
+        if ((_firstText ??= text).Length != text.Length && _reported.Count == 0 && IsNumber(_firstText) && IsNumber(text))
             Report(text, "is sorted as text, so 10 comes before 9; to sort by value, pass --sort-type number");
         return DynamoSortKey.FromText(text);
+    }
+
+    private InvalidDataException NeedsType(string text, SortType type)
+    {
+        var name = SortSyntax.NameOf(type);
+        return new($"the sort field \"{Path}\", '{Shown(text)}', looks like a {name}, which text would put out of order: "
+            + $"pass --sort-type {name} or --sort-type text (in a tuple, one for each --sort)");
     }
 
     private DynamoSortKey Parse(string text, SortType type) => Require(text, type, type switch
@@ -100,7 +102,7 @@ internal sealed partial class SortFieldReader(SortField sort, Action<string> war
         SortType.Number when sort.DecimalSeparator is null && text.Contains(',') => ": pass --decimal-separator , or .",
         SortType.Time when sort.Times.ParseWritten(text) is not null => ": that time does not exist in --time-zone",
         SortType.Time when sort.Times.Format is { } format => $": it does not fit --time-format {format}",
-        SortType.Time when TimeSyntax.HasOpenOrder(text) => ": pass --time-format dmy or mdy",
+        SortType.Time when TimeText.HasOpenOrder(text) => ": pass --time-format dmy or mdy",
         SortType.Time => ": for another notation, pass --time-format",
         _ => "",
     };
@@ -125,7 +127,7 @@ internal sealed partial class SortFieldReader(SortField sort, Action<string> war
             Report(text, $"is read as Unix time, as with --time-format {unit}");
             return new TimeSyntax(Format: unit).Parse(text);
         }
-        if (TimeSyntax.LosesDigits(text)) Report(text, "is cut to 7 digits of a second");
+        if (TimeText.LosesDigits(text)) Report(text, "is cut to 7 digits of a second");
         if (written is { Kind: DateTimeKind.Unspecified, TimeOfDay.Ticks: > 0 } && times.Zone is null)
             Report(text, "has no zone and is read as UTC; for another zone, pass --time-zone");
         if (written.Kind == DateTimeKind.Unspecified && times.Zone?.Repeats(written) is true)
@@ -142,8 +144,14 @@ internal sealed partial class SortFieldReader(SortField sort, Action<string> war
     [GeneratedRegex(@"\A0[0-9]", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex ZeroPadded();
 
-    [GeneratedRegex(@"\A[0-9]{4}[-/.]?[0-9]{2}(\z|[-/.]?[0-9]{2})", RegexOptions.ExplicitCapture, Timeout.Infinite)]
-    private static partial Regex PaddedDate();
+    [GeneratedRegex(@"\A[0-9]{4}-[0-9]{2}(-[0-9]{2})?\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex PlainDate();
+
+    // Times that need --time-format, such as 1/31/30 or 2030-01-31 09:30 EST.
+    [GeneratedRegex(
+        @"\A\s*([0-9]{1,4}([-/.][0-9]{1,4}){2}[ T_,]+[0-9]{1,2}:[0-9]{2}|[0-9]{1,2}/[0-9]{1,2}/[0-9]{2}\s*\z)",
+        RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex OtherTime();
 
     [GeneratedRegex(@"\A\s*-?[1-9][0-9]{0,2}\.[0-9]{3}\s*\z", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex Thousands();

@@ -32,10 +32,7 @@ internal sealed class DeleteItemsCommand
         var query = _range.QueryOf(parsed, _key.Key(parsed));
         var settings = _key.Settings(parsed);
         var dynamo = await Connections.ClientAsync(await _key.ClientAsync(parsed, cancellation), cancellation);
-        // A bound in another notation may select every item.
-        if (await _range.FindMismatchAsync(parsed, dynamo, query, settings, cancellation) is { } advice)
-            throw new UsageException($"nothing was deleted: {advice}");
-        var deleted = await dynamo.DeleteItemsAsync(query, settings, cancellation);
+        var deleted = await DeleteAsync(dynamo, query, settings, cancellation);
         if (parsed.GetValue(_key.Json)) JsonLine.Print(json =>
         {
             _key.KeyText(parsed).Write(json);
@@ -43,5 +40,18 @@ internal sealed class DeleteItemsCommand
         });
         else await Console.Out.WriteLineAsync($"deleted {Plural.Of(deleted, "item", "items")}");
         return ExitCodes.Done;
+    }
+
+    private static async Task<long> DeleteAsync(
+        DynamoClient dynamo, DynamoQuery query, RequestSettings settings, CancellationToken cancellation)
+    {
+        try
+        {
+            return await dynamo.DeleteItemsAsync(query, settings, cancellation);
+        }
+        catch (DynamoBadRequestException e)
+        {
+            throw new UsageException($"nothing was deleted: {e.Message}", e);
+        }
     }
 }

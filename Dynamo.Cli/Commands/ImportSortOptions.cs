@@ -2,6 +2,7 @@ using System.CommandLine;
 using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Shared;
+using Dynamo.Client;
 
 namespace Dynamo.Cli.Commands;
 
@@ -16,7 +17,7 @@ internal sealed class ImportSortOptions
 
     private readonly SortTypeOption _type =
         new("How each --sort field is written: text, hex, number or time. Default: its JSON or DynamoDB type, or else text, "
-            + "unless the first one is a number or a time that text would put out of order.");
+            + "unless it holds numbers without leading zeros, or times other than plain ISO dates.");
 
     private readonly Option<string?> _zone = new("--time-zone")
     {
@@ -41,7 +42,8 @@ internal sealed class ImportSortOptions
     {
         var paths = parsed.GetValue(_sort) ?? [];
         if (paths.Contains("")) throw new UsageException("--sort must not be empty");
-        var types = _type.Of(parsed, paths.Length);
+        _type.NotationOf(parsed).RequireParts("sort", paths.Length);
+        var types = _type.Of(parsed);
         var times = new TimeSyntax(ZoneOf(ValueFor(_zone, SortType.Time)), ValueFor(_format, SortType.Time));
         if (times.Format is { } format && TimeSyntax.FaultOf(format) is { } fault)
             throw new UsageException($"--time-format '{format}' {fault}");
@@ -51,7 +53,7 @@ internal sealed class ImportSortOptions
 
         string? ValueFor(Option<string?> option, SortType type) => parsed.GetValue(option) is var value
             && value is not null && !types.Contains(type)
-            ? throw new UsageException($"{option.Name} requires --sort-type {$"{type}".ToLowerInvariant()}") : value;
+            ? throw new UsageException($"{option.Name} requires --sort-type {SortSyntax.NameOf(type)}") : value;
     }
 
     private static ZoneRules? ZoneOf(string? name) => name is null ? null : ZoneRules.Named(name)

@@ -46,8 +46,6 @@ internal sealed class QueryCommand
         var query = QueryOf(parsed);
         var dynamo = await Connections.ClientAsync(await _key.ClientAsync(parsed, cancellation), cancellation);
         var (key, types, isJson) = (_key.KeyText(parsed), _type.Of(parsed), parsed.GetValue(_key.Json));
-        if (await _range.FindMismatchAsync(parsed, dynamo, query, _key.Settings(parsed), cancellation) is { } advice)
-            throw new UsageException(advice);
         await PagePrinter.PrintAsync(
             query.Limit, parsed.GetValue(_after),
             (size, token) => dynamo.QueryPageAsync(query with { Limit = size }, token, _key.Settings(parsed), cancellation),

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Dynamo.Cli.Shared;
 using Dynamo.Client;
 
 namespace Dynamo.Cli.Options;
@@ -20,8 +19,8 @@ internal sealed class SortOptions
     public bool MayNeedHex(ParseResult parsed) =>
         _type.Of(parsed) is [] && Text(parsed) is { } text && KeySyntax.LooksBinary(text);
 
-    /// <exception cref="UsageException">The sort key is empty, missing or not of its type.</exception>
-    public DynamoSortKey? Of(ParseResult parsed) => _sort.Of(parsed, _type.Of(parsed, _sort.PartsOf(parsed).Length));
+    /// <exception cref="DynamoBadRequestException">The sort key is empty, missing or not of its type.</exception>
+    public DynamoSortKey? Of(ParseResult parsed) => _type.NotationOf(parsed).ItemOf("sort", _sort.BytesOf(parsed));
 }
 
 /// <summary>An option whose value is a sort key. It is repeated for each part of a tuple.</summary>
@@ -47,23 +46,8 @@ internal sealed class SortKeyOption : Option<string[]>
 
     public string[] PartsOf(ParseResult parsed) => parsed.GetValue(this) ?? [];
 
-    /// <param name="types">Of each part; the others are text. Several types make even one part a tuple.</param>
-    /// <returns>Null: the option is not given.</returns>
-    /// <exception cref="UsageException">A part is empty or not of its type.</exception>
-    public DynamoSortKey? Of(ParseResult parsed, IReadOnlyList<SortType> types)
-    {
-        DynamoSortKey[] parts = [.. PartsOf(parsed).Select((text, i) => Parse(text, types.ElementAtOrDefault(i)))];
-        return parts is [] ? default(DynamoSortKey?)
-            : parts is [var only] && types.Count < 2 ? only : DynamoSortKey.FromParts(parts);
-    }
-
-    private DynamoSortKey Parse(string text, SortType type)
-    {
-        var key = SortSyntax.Parse(text, type);
-        return text.Length == 0 || key is { Bytes.IsEmpty: true }
-            ? throw new UsageException($"{Name} is empty: a sort key has at least 1 byte")
-            : key ?? throw new UsageException($"{Name} '{text}' is not {SortSyntax.Expected(type)}");
-    }
+    public ReadOnlyMemory<byte>[] BytesOf(ParseResult parsed) =>
+        [.. PartsOf(parsed).Select(text => DynamoSortKey.FromText(text).Bytes)];
 }
 
 /// <summary>`--sort-type`. It is repeated for each part of a tuple.</summary>
@@ -73,17 +57,15 @@ internal sealed class SortTypeOption : Option<string[]>
         : base("--sort-type")
     {
         Description = description;
-        this.AcceptOnlyFromAmong("text", "hex", "number", "time");
+        this.AcceptOnlyFromAmong(SortSyntax.Names);
     }
 
     /// <summary>For the commands that only print sort keys.</summary>
     public static SortTypeOption ForOutput() =>
         new("Decode sort keys as this type; repeat it for the parts of a tuple. Not with --json.");
 
-    /// <param name="sorts">How often --sort is given, if the types belong to that option.</param>
-    /// <exception cref="UsageException">A type has no --sort.</exception>
-    public SortType[] Of(ParseResult parsed, int sorts = int.MaxValue) =>
-        (parsed.GetValue(this) ?? []) is var names && names.Length > sorts
-            ? throw new UsageException(sorts == 0 ? "--sort-type requires --sort" : "--sort-type is given more often than --sort")
-            : [.. names.Select(name => Enum.Parse<SortType>(name, ignoreCase: true))];
+    public SortType[] Of(ParseResult parsed) =>
+        [.. (parsed.GetValue(this) ?? []).Select(name => Enum.Parse<SortType>(name, ignoreCase: true))];
+
+    public SortNotation NotationOf(ParseResult parsed) => new(Of(parsed), IsCommandLine: true);
 }

@@ -72,6 +72,7 @@ internal sealed class IndexLayout(string site, string source, string name, strin
             Below = Bound(asked.Below, AtPart) ?? Bound(asked.To, PastPart),
             Descending = asked.Descending,
             Limit = asked.Limit,
+            BoundsAreText = true,
         };
     }
 

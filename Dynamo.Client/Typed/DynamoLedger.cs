@@ -111,7 +111,7 @@ public sealed class DynamoLedger<T, TLine>
         var pending = new Queue<PendingLine>(LogOf(document).Pending
             .Where(line => range.Contains(DynamoSortKey.FromText(line.Id).Bytes.Span))
             .OrderBy(line => DynamoSortKey.FromText(line.Id), order));
-        var items = Lines.Items.QueryAsync(_ => query, RequestSettings.Majority, cancellation);
+        var items = Lines.Items.QueryAsync(_ => query with { BoundsAreText = true }, RequestSettings.Majority, cancellation);
         await foreach (var item in items.ConfigureAwait(false))
         {
             while (pending.TryPeek(out var line) && order.Compare(line.Id, item.Sort) <= 0)

@@ -70,7 +70,7 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
 
     private async Task ExplainAsync(HttpContext http)
     {
-        var query = new QueryText(http.Request, [.. Parameters, Names.Sort.Name]);
+        var query = new QueryText(http.Request, [.. Parameters, .. RequestOptions.NamesOf(Names.Item)]);
         var (key, timeout) = (PathNames.KeyOf(http, query), RequestOptions.TimeoutOf(query) ?? node.Timeout);
         await Answer.JsonAsync(http, ExplanationDocument.Of(await node.Admin.ExplainAsync(node.Self, key, timeout, http.RequestAborted)), HttpJson.Plain.ExplanationDocument);
     }

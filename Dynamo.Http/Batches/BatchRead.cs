@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace Dynamo.Http.Batches;
 
 /// <summary>Reads many keys in order. It reads ahead only as far as the request's memory allows.</summary>
-internal sealed class BatchRead(NodeAccess node, HttpContext http, RequestSettings settings)
+internal sealed class BatchRead(NodeAccess node, HttpContext http, RequestSettings settings, SortNotation? notation = null)
 {
     private const int WindowBytes = 4 << 20;
     private const int ResultBytes = 256;
@@ -32,7 +32,8 @@ internal sealed class BatchRead(NodeAccess node, HttpContext http, RequestSettin
                 if (!await _memory.TryReserveAsync(bytes, _waits))
                 {
                     _waits = false;
-                    yield return KeyResults.JsonOf(KeyResults.Failed(keys[done++], RequestMemory.Refusal));
+                    yield return JsonOf(keys[done], KeyResults.Failed(keys[done], RequestMemory.Refusal));
+                    done++;
                     continue;
                 }
                 window.Enqueue(ReadAsync(keys[done], bytes));
@@ -62,13 +63,15 @@ internal sealed class BatchRead(NodeAccess node, HttpContext http, RequestSettin
         Interlocked.Add(ref _heldBytes, reservedBytes);
         var got = await node.Client.TryGetAsync(key, settings, _aborted);
         if (got.IsDone) node.Reads.Note(key, got.Value);
-        var json = KeyResults.JsonOf(got.IsDone ? KeyResult.Of(key, got.Value) : KeyResults.Failed(key, got.Error));
+        var json = JsonOf(key, got.IsDone ? KeyResult.Of(key, got.Value) : KeyResults.Failed(key, got.Error));
         var extra = Math.Max(0, json.Length - reservedBytes);
         if (extra > 0 && (Volatile.Read(ref _heldBytes) + extra > 2 * WindowBytes || !_memory.Lease.TryAdmit(extra)))
             return new Result(null, reservedBytes, json.Length);
         Interlocked.Add(ref _heldBytes, extra);
         return new Result(json, reservedBytes + extra, json.Length);
     }
+
+    private byte[] JsonOf(DynamoKey key, KeyResult result) => KeyResults.JsonOf(result.WithDecodedSort(key, notation));
 
     private void Release(int bytes)
     {

@@ -13,8 +13,8 @@ namespace Dynamo.Http.DataTypes;
 /// <summary>Reads and updates values that merge by themselves.</summary>
 internal sealed class DataRoutes(NodeAccess node)
 {
-    private static readonly string[] Reads = RequestOptions.NamesOf([.. RequestOptions.Read, Names.Sort]);
-    private static readonly string[] Writes = RequestOptions.NamesOf([.. RequestOptions.Update, Names.Sort]);
+    private static readonly string[] Reads = RequestOptions.NamesOf([.. RequestOptions.Read, .. Names.Item]);
+    private static readonly string[] Writes = RequestOptions.NamesOf([.. RequestOptions.Update, .. Names.Item]);
 
     public IEnumerable<Route> All =>
     [

@@ -4,14 +4,19 @@ using Dynamo.Client;
 namespace Dynamo.Http.Documents;
 
 /// <summary>At least one of the lists is needed. The results of the keys precede those of the items.</summary>
-internal sealed record BatchGet(IReadOnlyList<ByteText>? Keys = null, IReadOnlyList<KeyName>? Items = null);
+internal sealed record BatchGet(IReadOnlyList<ByteText>? Keys = null, IReadOnlyList<GetItem>? Items = null);
+
+/// <param name="SortParts">With sort-type, in place of the sort key: the parts of a tuple.</param>
+internal sealed record GetItem(
+    [property: JsonRequired] ByteText Key, ByteText? Sort = null, IReadOnlyList<ByteText>? SortParts = null);
 
 internal sealed record BatchPut(IReadOnlyList<PutItem> Items);
 
 /// <param name="Ttl">Overrides the request's ttl parameter.</param>
 internal sealed record PutItem(
     [property: JsonRequired] ByteText Key, [property: JsonRequired] ByteText Value, string? Context = null,
-    string? ContentType = null, string? ContentEncoding = null, string? Ttl = null, ByteText? Sort = null);
+    string? ContentType = null, string? ContentEncoding = null, string? Ttl = null, ByteText? Sort = null,
+    IReadOnlyList<ByteText>? SortParts = null);
 
 internal sealed record BatchDocument(IReadOnlyList<KeyResult> Results);
 
@@ -23,6 +28,15 @@ internal sealed record KeyResult(
     IReadOnlyList<MetadataDocument>? Metadata = null, IReadOnlyList<TypedValue>? Data = null, long? DataTtlMs = null,
     string? Context = null, Problem? Problem = null, IReadOnlyList<string>? Datacenters = null, bool? MayBeStale = null)
 {
+    /// <inheritdoc cref="DecodedSort.ValueOf" path="/returns"/>
+    public string? SortValue { get; init; }
+
+    /// <inheritdoc cref="DecodedSort.PartsOf" path="/returns"/>
+    public IReadOnlyList<string>? SortParts { get; init; }
+
+    public KeyResult WithDecodedSort(DynamoKey key, SortNotation? notation) =>
+        this with { SortValue = DecodedSort.ValueOf(key, notation), SortParts = DecodedSort.PartsOf(key, notation) };
+
     public static KeyResult Of(DynamoKey key, GetResult got)
     {
         var held = KeyDocument.Of(key, got);

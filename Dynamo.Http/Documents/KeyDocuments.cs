@@ -4,16 +4,18 @@ using Dynamo.Client.DataTypes;
 namespace Dynamo.Http.Documents;
 
 /// <summary>All that a key holds.</summary>
-/// <param name="Sort">Absent: the key is plain.</param>
+/// <param name="Sort">As it is stored. Absent: the key is plain.</param>
+/// <param name="SortValue">See <see cref="DecodedSort"/>, also for <paramref name="SortParts"/>.</param>
 /// <param name="Values">The plain values: siblings of each other.</param>
 /// <param name="Siblings">The number of values, those of data types included.</param>
 /// <param name="Data">The values of data types; absent: there are none.</param>
 internal sealed record KeyDocument(
-    ByteText Key, ByteText? Sort, IReadOnlyList<ByteText> Values, int Siblings, IReadOnlyList<TypedValue>? Data,
-    string Context)
+    ByteText Key, ByteText? Sort, string? SortValue, IReadOnlyList<string>? SortParts, IReadOnlyList<ByteText> Values,
+    int Siblings, IReadOnlyList<TypedValue>? Data, string Context)
 {
-    public static KeyDocument Of(DynamoKey key, GetResult got) => new(
-        new ByteText(key.Bytes), KeyName.SortOf(key), [.. got.Values.Select(v => new ByteText(v))],
+    public static KeyDocument Of(DynamoKey key, GetResult got, SortNotation? notation = null) => new(
+        new ByteText(key.Bytes), KeyName.SortOf(key), DecodedSort.ValueOf(key, notation), DecodedSort.PartsOf(key, notation),
+        [.. got.Values.Select(v => new ByteText(v))],
         got.Values.Count + got.Data.Count, got.Data.Count > 0 ? [.. got.Data.Select(TypedValue.Of)] : null,
         got.Context.ToString())
     {

@@ -3,14 +3,11 @@ using Dynamo.Client;
 
 namespace Dynamo.Http.Documents;
 
-/// <summary>Names a plain key or an item, in a batch or a listing.</summary>
+/// <summary>Names a plain key or an item, in a listing.</summary>
 /// <param name="Sort">Absent: the key is plain.</param>
 internal sealed record KeyName([property: JsonRequired] ByteText Key, ByteText? Sort = null)
 {
     public static KeyName Of(DynamoKey key) => new(new ByteText(key.Bytes), SortOf(key));
 
     public static ByteText? SortOf(DynamoKey key) => key.Sort is { } sort ? new ByteText(sort.Bytes) : null;
-
-    public DynamoKey In(string bucket) =>
-        new(Key.Bytes, bucket) { Sort = Sort is { } sort ? new DynamoSortKey(sort.Bytes) : default(DynamoSortKey?) };
 }

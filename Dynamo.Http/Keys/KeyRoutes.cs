@@ -32,9 +32,9 @@ internal sealed class KeyRoutes(NodeAccess node)
         Failures.NotLinearizable, Failures.NotReplicated,
     ];
 
-    private static readonly string[] Reads = RequestOptions.NamesOf([.. RequestOptions.Read, Names.Sort]);
-    private static readonly string[] Writes = RequestOptions.NamesOf([.. RequestOptions.Put, RequestOptions.AsUpdate, Names.Sort]);
-    private static readonly string[] Deletes = RequestOptions.NamesOf([.. RequestOptions.Delete, Names.Sort]);
+    private static readonly string[] Reads = RequestOptions.NamesOf([.. RequestOptions.Read, .. Names.Item]);
+    private static readonly string[] Writes = RequestOptions.NamesOf([.. RequestOptions.Put, RequestOptions.AsUpdate, .. Names.Item]);
+    private static readonly string[] Deletes = RequestOptions.NamesOf([.. RequestOptions.Delete, .. Names.Item]);
 
     public IEnumerable<Route> All =>
     [
@@ -91,7 +91,7 @@ internal sealed class KeyRoutes(NodeAccess node)
         var query = new QueryText(http.Request, Reads);
         var key = PathNames.KeyOf(http, query);
         var read = await node.Reads.GetAsync(http, key, RequestOptions.Of(query));
-        if (read.Value is { IsFound: true } got) await Values.SendAsync(http, key, got);
+        if (read.Value is { IsFound: true } got) await Values.SendAsync(http, key, got, query.Notation);
         else await Answer.NoValueAsync(http, key, read);
     }
 

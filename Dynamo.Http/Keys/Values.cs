@@ -17,7 +17,7 @@ internal static class Values
     private const string Sandbox = "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:";
 
     /// <param name="got">Has at least one value.</param>
-    public static async Task SendAsync(HttpContext http, DynamoKey key, GetResult got)
+    public static async Task SendAsync(HttpContext http, DynamoKey key, GetResult got, SortNotation notation)
     {
         var headers = http.Response.Headers;
         (headers.Vary, headers.ContentSecurityPolicy) = ("Accept", Sandbox);
@@ -27,14 +27,14 @@ internal static class Values
         // Siblings are a 300, which takes precedence over preconditions.
         if (got.Values.Count + got.Data.Count > 1)
         {
-            await SiblingsAsync(http, key, got);
+            await SiblingsAsync(http, key, got, notation);
             return;
         }
         var conditions = Preconditions.Of(http.Request) with { IsDocument = type is null };
         if (!await conditions.EnforceAsync(http, got)) return;
         if (type is null)
         {
-            await DocumentAsync(http, key, WithoutTtl(got), StatusCodes.Status200OK);
+            await DocumentAsync(http, key, WithoutTtl(got), notation, StatusCodes.Status200OK);
             return;
         }
         headers.ContentEncoding = got.Metadata[0].ContentEncoding;
@@ -62,15 +62,15 @@ internal static class Values
     private static GetResult WithoutTtl(GetResult got) =>
         got with { Metadata = [.. got.Metadata.Select(m => m with { Ttl = null })], DataTtl = null };
 
-    private static Task DocumentAsync(HttpContext http, DynamoKey key, GetResult got, int status)
+    private static Task DocumentAsync(HttpContext http, DynamoKey key, GetResult got, SortNotation notation, int status)
     {
-        var body = JsonSerializer.SerializeToUtf8Bytes(KeyDocument.Of(key, got), HttpJson.Plain.KeyDocument);
+        var body = JsonSerializer.SerializeToUtf8Bytes(KeyDocument.Of(key, got, notation), HttpJson.Plain.KeyDocument);
         return Answer.SendAsync(http, body, MediaTypes.Wrapper, status);
     }
 
-    private static Task SiblingsAsync(HttpContext http, DynamoKey key, GetResult got) =>
+    private static Task SiblingsAsync(HttpContext http, DynamoKey key, GetResult got, SortNotation notation) =>
         MediaTypes.Preferred(http.Request, MediaTypes.Wrapper, MediaTypes.Multipart) == MediaTypes.Wrapper
-            ? DocumentAsync(http, key, got, StatusCodes.Status300MultipleChoices) : PartsAsync(http, got);
+            ? DocumentAsync(http, key, got, notation, StatusCodes.Status300MultipleChoices) : PartsAsync(http, got);
 
     // A random boundary of 128 bits is in no value.
     private static async Task PartsAsync(HttpContext http, GetResult got)

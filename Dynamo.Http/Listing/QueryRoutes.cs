@@ -34,11 +34,11 @@ internal sealed class QueryRoutes(NodeAccess node)
         Text("after", "The `next` token of the previous page. Repeat the other parameters. Default: from the start."),
     ];
 
-    private static readonly ImmutableArray<RouteParameter> Options = [.. Range, .. RequestOptions.Read];
+    private static readonly ImmutableArray<RouteParameter> Options = [.. Range, Names.SortType, .. RequestOptions.Read];
 
     private static readonly string[] Known = RequestOptions.NamesOf(Options);
 
-    private static readonly ImmutableArray<RouteParameter> DeleteOptions = [.. Range, .. RequestOptions.Delete];
+    private static readonly ImmutableArray<RouteParameter> DeleteOptions = [.. Range, Names.SortType, .. RequestOptions.Delete];
 
     private static readonly string[] KnownToDelete = RequestOptions.NamesOf(DeleteOptions);
 
@@ -47,7 +47,8 @@ internal sealed class QueryRoutes(NodeAccess node)
         new("GET", Pattern, "queryCollection", "keys", "Queries a collection", QueryAsync)
         {
             Description = "Items come in unsigned byte order of their sort keys. The prefix and the bounds are "
-                + "percent-encoded bytes. Any page may be short or empty: only a missing `next` ends the query.",
+                + "percent-encoded, and written as `sort-type` says. A bound that is not encoded as the items' numbers or "
+                + "times are is refused. Any page may be short or empty: only a missing `next` ends the query.",
             Parameters = [.. Names.Key, .. Options],
             Answers =
             [
@@ -59,7 +60,7 @@ internal sealed class QueryRoutes(NodeAccess node)
         {
             Description = "Deletes the items that the same query finds, one by one. Pass `next` as `after` until it is "
                 + "missing. The request is not atomic, and safe to repeat. An empty prefix or bound is refused, "
-                + "and so is a bound that is not encoded as the sort keys' numbers or times are.",
+                + "and so is a bound that is not in the encoding of the sort keys.",
             Parameters = [.. Names.Key, .. DeleteOptions],
             Answers =
             [
@@ -72,8 +73,9 @@ internal sealed class QueryRoutes(NodeAccess node)
     private async Task QueryAsync(HttpContext http)
     {
         var text = new QueryText(http.Request, Known);
-        var query = QueryOf(http, text, new DynamoSortKey(text.Bytes("prefix")));
-        await SendAsync(http, await ReadPageAsync(http, text, query, RequestOptions.Of(text)));
+        // An empty prefix selects all items, which only a delete refuses.
+        var query = QueryOf(http, text, name => name == "prefix" && text.Parts(name) is [{ IsEmpty: true }] ? [] : text.Parts(name));
+        await SendAsync(http, await ReadPageAsync(http, text, query, RequestOptions.Of(text)), text.Notation);
     }
 
     private async Task DeleteAsync(HttpContext http)
@@ -83,26 +85,22 @@ internal sealed class QueryRoutes(NodeAccess node)
         if (http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true)
             throw new ProblemException(400, "a delete of a collection's items takes no body: put the range into the URL", "body");
         var text = new QueryText(http.Request, KnownToDelete);
-        var query = QueryOf(http, text, text.SortKey("prefix"));
+        var query = QueryOf(http, text, text.Parts);
         var settings = RequestSettings.Fresh(RequestOptions.Of(text));
-        var page = await ReadPageAsync(http, text, query, settings);
-        foreach (var item in page.Items) ItemDeletes.RefuseMismatch(query, item.Sort);
-        // A wrong bound may also select nothing. Behind a later page, the collection's first item lies beyond tombstones.
+        // Behind a later page, the collection's first item lies beyond tombstones.
         if (string.IsNullOrEmpty(text.Text("after")))
-            ItemDeletes.RefuseMismatch(query, await SortBounds.ReadFirstAsync(node.Client, query, settings, http.RequestAborted));
+            await ItemDeletes.JudgeBoundsAsync(node.Client, query, settings, http.RequestAborted);
+        var page = await ReadPageAsync(http, text, query with { BoundsAreText = true }, settings);
+        foreach (var item in page.Items) SortBounds.Require(query, item.Sort, isDelete: true);
         var deleted = await ItemDeletes.DeleteAsync(
             node.Client, page.Items.ToAsyncEnumerable(), settings, http.RequestAborted);
         await Answer.JsonAsync(http, new DeletedItemsDocument(deleted, page.Next), HttpJson.Plain.DeletedItemsDocument);
     }
 
-    private static DynamoQuery QueryOf(HttpContext http, QueryText text, DynamoSortKey? prefix) =>
-        new(PathNames.KeyOf(http, text))
+    private static DynamoQuery QueryOf(
+        HttpContext http, QueryText text, Func<string, IReadOnlyList<ReadOnlyMemory<byte>>> partsOf) =>
+        text.Notation.QueryOf(PathNames.KeyOf(http), partsOf) with
         {
-            Prefix = prefix,
-            From = text.SortKey("from"),
-            Above = text.SortKey("above"),
-            To = text.SortKey("to"),
-            Below = text.SortKey("below"),
             Descending = text.Flag("descending"),
             Limit = text.Number("limit", 1, PageMerge.MaxKeys),
         };
@@ -115,16 +113,16 @@ internal sealed class QueryRoutes(NodeAccess node)
             () => node.Client.QueryPageAsync(query, token, settings, http.RequestAborted));
     }
 
-    public static async Task SendAsync(HttpContext http, QueryPage page)
+    public static async Task SendAsync(HttpContext http, QueryPage page, SortNotation? notation = null)
     {
         Answer.MarkStale(http.Response, page.MayBeStale);
         var document = JsonSerializer.SerializeToUtf8Bytes(
             new QueryDocument(page.Next, page.MayBeStale ? true : null, []), HttpJson.Plain.QueryDocument);
-        await KeyResults.FillAsync(http, document, page.Items.Select(JsonOf).ToAsyncEnumerable());
+        await KeyResults.FillAsync(http, document, page.Items.Select(item => JsonOf(item, notation)).ToAsyncEnumerable());
     }
 
-    private static byte[] JsonOf(DynamoItem item) =>
-        JsonSerializer.SerializeToUtf8Bytes(KeyDocument.Of(item.Key, item.Result), HttpJson.Plain.KeyDocument);
+    private static byte[] JsonOf(DynamoItem item, SortNotation? notation) =>
+        JsonSerializer.SerializeToUtf8Bytes(KeyDocument.Of(item.Key, item.Result, notation), HttpJson.Plain.KeyDocument);
 
     private static RouteParameter Text(string name, string description) =>
         new(name, ParameterPlace.Query, typeof(string), description);

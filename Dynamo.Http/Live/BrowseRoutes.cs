@@ -26,7 +26,7 @@ internal sealed class BrowseRoutes(NodeAccess node)
     [
         new("bucket", ParameterPlace.Query, typeof(string), "The bucket. Default: default."),
         new("key", ParameterPlace.Query, typeof(string), "The key's bytes, percent-encoded. Required."),
-        Names.Sort,
+        .. Names.Item,
     ];
 
     private static readonly string[] KeyParameterNames = RequestOptions.NamesOf(KeyParameters);
@@ -86,7 +86,7 @@ internal sealed class BrowseRoutes(NodeAccess node)
     }
 
     private static DynamoKey KeyOf(QueryText query) =>
-        new(query.Bytes("key"), query.Text("bucket") ?? "default") { Sort = query.SortKey("sort") };
+        new(query.Bytes("key"), query.Text("bucket") ?? "default") { Sort = query.SortKey() };
 
     private static ValuePreview Preview(ReadOnlyMemory<byte> value, ValueMetadata metadata)
     {

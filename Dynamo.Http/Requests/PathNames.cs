@@ -16,10 +16,14 @@ internal sealed record PathNames(string? Bucket, ReadOnlyMemory<byte>? Key)
     private const string Place = "-";
 
     /// <summary>The path's key, with the query's sort key if it has one.</summary>
-    /// <exception cref="ProblemException">The path has no bucket or no key, or the sort key is empty.</exception>
-    public static DynamoKey KeyOf(HttpContext http, QueryText query) =>
+    /// <exception cref="ProblemException">The path has no bucket or no key.</exception>
+    /// <inheritdoc cref="QueryText.SortKey" path="/exception"/>
+    public static DynamoKey KeyOf(HttpContext http, QueryText query) => KeyOf(http) with { Sort = query.SortKey() };
+
+    /// <exception cref="ProblemException">The path has no bucket or no key.</exception>
+    public static DynamoKey KeyOf(HttpContext http) =>
         http.Features.Get<PathNames>() is { Key: { } key, Bucket: { } bucket }
-            ? new DynamoKey(key, bucket) { Sort = query.SortKey("sort") }
+            ? new DynamoKey(key, bucket)
             : throw new ProblemException(404, "the path names no key");
 
     /// <exception cref="ProblemException">The path has no bucket.</exception>

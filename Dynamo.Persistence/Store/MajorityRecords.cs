@@ -49,7 +49,7 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
         SendAsync(() => client.DeleteAsync(key, context, Majority));
 
     public Task<QueryPage> QueryAsync(DynamoQuery query, string token) =>
-        SendAsync(() => client.QueryPageAsync(query, token, Settled));
+        SendAsync(() => client.QueryPageAsync(query with { BoundsAreText = true }, token, Settled));
 
     public Task<ListPage> ListAsync(string prefix, string token) => SendAsync(() =>
         client.ListPageAsync(layout.Bucket, Encoding.UTF8.GetBytes(prefix), token, settings: Majority));

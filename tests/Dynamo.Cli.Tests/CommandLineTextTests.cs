@@ -1,6 +1,7 @@
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
+using Dynamo.Client;
 
 namespace Dynamo.Cli.Tests;
 

@@ -79,6 +79,7 @@ public sealed class ImportSortTests
     [InlineData("{\"k\":1,\"s\":9}\n{\"k\":1,\"s\":\"10\"}\n{\"k\":1,\"s\":11}", null, "--sort-type")]
     [InlineData("k,s\na,09\na,10\na,x", null, null)]
     [InlineData("k,s\na,2030-01-31\na,2030-02-01", null, null)]
+    [InlineData("k,s\na,1.2.30\na,2030-01-31#7\na,May", null, null)]
     public void An_order_that_may_surprise_is_imported_with_a_notice(string file, string? type, string? advice)
     {
         var (rows, notices) = Import(file, new SortField("s", type is null ? null : Enum.Parse<SortType>(type)));
@@ -95,7 +96,16 @@ public sealed class ImportSortTests
     [InlineData("k,s\na,Jan 1 2000", "time")]
     [InlineData("k,s\na,01/02/2030", "time")]
     [InlineData("k,s\na,2030-1-5", "time")]
-    public void A_first_sort_field_that_text_would_misorder_needs_a_type(string file, string type)
+    [InlineData("k,s\na,2030-03-04T09:00:00Z", "time")]
+    [InlineData("{\"k\":1,\"s\":\"2030-03-04T09:00:00.25Z\"}", "time")]
+    [InlineData("k,s\na,2030-10-27T02:45:00+02:00", "time")]
+    [InlineData("k,s\na,2030-01-31 09:30 AM", "time")]
+    [InlineData("k,s\na,2030-01-31 9:30", "time")]
+    [InlineData("k,s\na,2030-01-31 09:30 EST", "time")]
+    [InlineData("k,s\na,1/31/30", "time")]
+    [InlineData("k,s\na,2030-10-25\na,2030-11-3", "time")]
+    [InlineData("k,s\na,unknown\na,2030-11-03T09:00Z", "time")]
+    public void A_sort_field_that_text_would_misorder_needs_a_type(string file, string type)
     {
         var refusal = Assert.Throws<InvalidDataException>(() => Import(file, new SortField("s")));
 

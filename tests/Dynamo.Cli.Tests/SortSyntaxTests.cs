@@ -53,14 +53,16 @@ public sealed class SortSyntaxTests
     }
 
     [Theory]
-    [InlineData("--below 10", "p5009", "add --sort-type number")]
-    [InlineData("--below 90d", "2030-01-31T09:30:00.0000000Z b7", "add --sort-type time")]
-    [InlineData("--above 2030-01-31", "2030-01-31T00:00:00.0000000Z", "add --sort-type time")]
-    [InlineData("--below 90d", "2030-01-31T09:30:00Z", "write it as they are")]
-    [InlineData("--to bob --to 15", "bob p5005", "add --sort-type number for part 2")]
-    [InlineData("--to 10 --sort-type number", "9", "check --sort-type")]
-    [InlineData("--to 10 --sort-type number", "2030-01-31T00:00:00.0000000Z", "check --sort-type")]
-    [InlineData("--to bob --to 15 --sort-type text --sort-type number", "bob five", "check --sort-type for part 2")]
+    [InlineData("--below 10", "p5009", "--below is no encoded number.*with --sort-type number .*use --sort-type text")]
+    [InlineData("--below 90d", "2030-01-31T09:30:00.0000000Z b7", "with --sort-type time")]
+    [InlineData("--above 2030-01-31", "2030-01-31T00:00:00.0000000Z", "with --sort-type time")]
+    [InlineData("--to bob --to 15", "bob p5005", "part 2 of --to .*with --sort-type number")]
+    [InlineData("--to 10 --sort-type number", "9", "with --sort-type text")]
+    [InlineData("--from 2030-01-31 --sort-type time", "2030-01-31", "with --sort-type text")]
+    [InlineData("--to 10 --sort-type number", "2030-01-31T00:00:00.0000000Z", "with --sort-type time")]
+    [InlineData("--to bob --to 15 --sort-type text --sort-type number", "bob 5", "part 2 of --to .*with --sort-type text")]
+    [InlineData("--to 10 --sort-type number", "#profile", null)]
+    [InlineData("--below 90d", "2030-01-31T09:30:00Z", null)]
     [InlineData("--to bob --to 15 --sort-type text --sort-type number", "bob p5005", null)]
     [InlineData("--below 2030-04", "2030-01-31T00:00:00.0000000Z", null)]
     [InlineData("--to 10 --sort-type number", "p5009 b7", null)]
@@ -69,14 +71,14 @@ public sealed class SortSyntaxTests
     [InlineData("--to 15", "5", null)]
     public void A_bound_in_another_notation_gets_advice(string options, string stored, string? advice)
     {
-        var type = new SortTypeOption("");
-        var range = new RangeOptions(type);
+        var range = new RangeOptions(new SortTypeOption(""));
         var parsed = range.AddTo(new System.CommandLine.Command("query")).Parse(options);
+        var query = range.QueryOf(parsed, new DynamoKey("k"));
 
-        var said = SortMismatch.AdviceFor(range.QueryOf(parsed, new DynamoKey("k")), type.Of(parsed), stored);
+        var refusal = Record.Exception(() => SortBounds.Require(query, stored, isDelete: false));
 
-        if (advice is null) Assert.Null(said);
-        else Assert.EndsWith(advice, said, StringComparison.Ordinal);
+        if (advice is null) Assert.Null(refusal);
+        else Assert.Matches(advice, refusal.Message);
     }
 
     [Fact]

@@ -57,6 +57,19 @@ public sealed class ItemDeletesTests(OneNode node) : IClassFixture<OneNode>
         Assert.Equal(1, await node.Client.DeleteItemsAsync(new(_key) { Prefix = "p", To = DynamoSortKey.FromNumber(27) }));
     }
 
+    [Theory]
+    [InlineData("2030-01-01T09:30:00.0000000Z", "3600")]
+    [InlineData("1893456000", "2020-01-01T00:00:00.0000000Z")]
+    [InlineData("0100", "p50112")]
+    public async Task A_bound_that_sorts_above_all_items_only_as_bytes_deletes_nothing(string sort, string bound)
+    {
+        await node.Client.OverwriteAsync(_key with { Sort = sort }, new byte[1]);
+
+        await Assert.ThrowsAsync<DynamoBadRequestException>(() => node.Client.DeleteItemsAsync(new(_key) { Below = bound }));
+
+        Assert.Equal(1, await node.Client.QueryAsync(new(_key)).CountAsync());
+    }
+
     [Fact]
     public async Task A_first_item_of_another_shape_does_not_turn_the_check_of_the_bounds_off()
     {
@@ -64,7 +77,7 @@ public sealed class ItemDeletesTests(OneNode node) : IClassFixture<OneNode>
             await node.Client.OverwriteAsync(_key with { Sort = sort }, new byte[1]);
 
         await Assert.ThrowsAsync<DynamoBadRequestException>(
-            () => node.Client.DeleteItemsAsync(new(_key) { From = "1970", Below = "90d" }));
+            () => node.Client.DeleteItemsAsync(new(_key) { From = "1970-", Below = "90d" }));
 
         Assert.Equal(2, await node.Client.QueryAsync(new(_key)).CountAsync());
     }

@@ -1,16 +1,14 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Numerics;
 using System.Text.Json;
-using Dynamo.Tests.Support;
 
 namespace Dynamo.Client.Tests;
 
-/// <summary>The encodings are permanent: add vectors to samples/python/sort_keys.json, and never change one.</summary>
+/// <summary>The encodings are permanent: add vectors to docs/internals/sort-keys.json, and never change one.</summary>
 public sealed class SortKeyTests
 {
     private const int Samples = 2000;
-    private static readonly string VectorFile = Path.Combine(AppContext.BaseDirectory, "sort_keys.json");
+    private static readonly string VectorFile = Path.Combine(AppContext.BaseDirectory, "sort-keys.json");
     private static readonly JsonElement Vectors = JsonElement.Parse(File.ReadAllBytes(VectorFile));
     private readonly Random _random = new(17);
 
@@ -26,21 +24,31 @@ public sealed class SortKeyTests
         "tuples", parts =>
             DynamoSortKey.FromParts(parts.EnumerateArray().Select(part => DynamoSortKey.FromText(part.GetString()!))));
 
-    [PythonFact]
-    public async Task The_Python_sample_matches_all_vectors()
-    {
-        var start = new ProcessStartInfo("python3", [Path.ChangeExtension(VectorFile, "py")])
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var python = Process.Start(start)!;
-        var output = await Task.WhenAll(python.StandardOutput.ReadToEndAsync(), python.StandardError.ReadToEndAsync());
-        await python.WaitForExitAsync();
-        var count = Vectors.EnumerateObject().Skip(1).Sum(kind => kind.Value.GetArrayLength());
-        Assert.Equal($"{count} vectors match", string.Concat(output).Trim());
-    }
+    // The digits are those of (decimal)number on .NET 10.
+    [Theory]
+    [InlineData(19.99, "19.99")]
+    [InlineData(0.1 + 0.2, "0.3")]
+    [InlineData(-1.0 / 3, "-0.333333333333333")]
+    [InlineData(123456789012345678.0, "123456789012346000")]
+    [InlineData(1.2345678901234567e-20, "0.0000000000000000000123456789")]
+    [InlineData(1e-30, "0")]
+    [InlineData(-0.0, "0")]
+    public void A_double_keeps_15_digits(double number, string digits) =>
+        Assert.Equal(DynamoSortKey.ParseNumber(digits), DynamoSortKey.FromDouble(number));
+
+    [Theory]
+    [InlineData(19.99f, "19.99")]
+    [InlineData(16777216f, "16777220")]
+    [InlineData(-1f / 3, "-0.3333333")]
+    public void A_float_keeps_7_digits(float number, string digits) =>
+        Assert.Equal(DynamoSortKey.ParseNumber(digits), DynamoSortKey.FromSingle(number));
+
+    [Theory]
+    [InlineData(double.NaN)]
+    [InlineData(double.NegativeInfinity)]
+    [InlineData(8e28)]
+    public void A_double_that_no_decimal_holds_is_refused(double number) =>
+        Assert.Throws<DynamoBadRequestException>(() => DynamoSortKey.FromDouble(number));
 
     // Few distinct digits and exponents make equal numbers and shared prefixes common.
     [Fact]

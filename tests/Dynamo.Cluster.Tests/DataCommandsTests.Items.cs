@@ -24,7 +24,7 @@ public sealed partial class DataCommandsTests
 
         Assert.Equal("deleted 1 item\n{\"key\":\"cy\",\"deleted\":3}\ndeleted 0 items\n", ran.Output);
         Assert.Matches(
-            "^dynamo: --prefix is empty.*\ndynamo: nothing was deleted: .*add --sort-type number\n"
+            "^dynamo: --prefix is empty.*\ndynamo: nothing was deleted: .*with --sort-type number\n"
             + "dynamo: not found: cy in bucket erased\n$",
             ran.Errors);
     }
@@ -138,6 +138,6 @@ public sealed partial class DataCommandsTests
         Assert.Contains("\"sortParts\":[\"2030-02-01T00:00:00.0000000Z\",\"9\"]", lines[1], StringComparison.Ordinal);
         Assert.Equal(["cy\t2030-01-31T00:00:00.0000000Z 10", "cy\t2030-02-01T00:00:00.0000000Z 9"],
             lines[2..].Order(StringComparer.Ordinal));
-        Assert.Contains("add --sort-type time", ran.Errors, StringComparison.Ordinal);
+        Assert.Contains("with --sort-type time", ran.Errors, StringComparison.Ordinal);
     }
 }

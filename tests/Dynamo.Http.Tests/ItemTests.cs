@@ -74,14 +74,14 @@ public sealed class ItemTests(HttpNode node) : IClassFixture<HttpNode>
     }
 
     [Theory]
-    [InlineData("GET", "keys/k?sort=", "sort", "the sort key is empty")]
-    [InlineData("PUT", "keys/k?sort", "sort", "the sort key is empty")]
-    [InlineData("DELETE", "keys/k?sort=", "sort", "the sort key is empty")]
-    [InlineData("POST", "counters/k?sort=", "sort", "the sort key is empty")]
+    [InlineData("GET", "keys/k?sort=", "sort", "is empty: a sort key")]
+    [InlineData("PUT", "keys/k?sort", "sort", "is empty: a sort key")]
+    [InlineData("DELETE", "keys/k?sort=", "sort", "is empty: a sort key")]
+    [InlineData("POST", "counters/k?sort=", "sort", "is empty: a sort key")]
     [InlineData("GET", "keys/k?sort=%F", "sort", "percent-encoded")]
     [InlineData("PUT", "keys/k?sort=LONG", "key", "dynamo.limits.key-bytes")]
     [InlineData("GET", "collections/k?sort=a", "sort", "unknown parameter")]
-    [InlineData("GET", "collections/k?to=", "to", "the sort key is empty")]
+    [InlineData("GET", "collections/k?to=", "to", "is empty: a sort key")]
     [InlineData("GET", "collections/k?from=a&above=a", "above", "one lower bound")]
     [InlineData("GET", "collections/k?to=a&below=a", "below", "one upper bound")]
     [InlineData("GET", "collections/k?from=b&to=a&descending=true", "from", "does not swap")]
@@ -161,7 +161,7 @@ public sealed class ItemTests(HttpNode node) : IClassFixture<HttpNode>
     {
         await PutAsync("p5001", "p5002");
         var range = $"{Bucket}/collections/k?above=27&limit=1";
-        var next = (await node.GetAsync(range)).Json.GetProperty("next");
+        var next = (await node.GetAsync($"{range}&sort-type=text")).Json.GetProperty("next");
 
         HttpNode.AssertProblem(await node.SendAsync("DELETE", range, null), 400, "no encoded number");
         HttpNode.AssertProblem(await node.SendAsync("DELETE", $"{range}&after={next}", null), 400, "no encoded number");

@@ -98,7 +98,8 @@ const query = (bucket, key, fields) => ({
     if (isDots(bucket) || isDots(key) || bytesOf(key).includes('\0')) {
       throw new Error('A browser cannot query this collection: use dynamo query.');
     }
-    const parameters = { ...sortRange(fields), descending: fields.descending, after, limit };
+    // The page encodes its bounds itself.
+    const parameters = { ...sortRange(fields), 'sort-type': 'text', descending: fields.descending, after, limit };
     return getJson(`${pathOf(bucket)}/collections/${percentEncoded(key)}`, parameters, signal);
   },
   render: ({ items, number, isOnly }) => [

@@ -1,8 +1,6 @@
 using System.Text;
-using Dynamo.Cli.Shared;
-using Dynamo.Client;
 
-namespace Dynamo.Cli.Options;
+namespace Dynamo.Client;
 
 /// <summary>How keys are printed, and parsed back from the command line.</summary>
 internal static class KeySyntax
@@ -13,9 +11,9 @@ internal static class KeySyntax
             ? text
             : $"0x{Convert.ToHexStringLower(key)}";
 
-    /// <exception cref="UsageException">Hex was expected.</exception>
+    /// <exception cref="DynamoBadRequestException">Hex was expected.</exception>
     public static DynamoKey Parse(string text, bool isHex, string bucket, DynamoSortKey? sort = null) => isHex
-        ? new DynamoKey(FromHex(text) ?? throw new UsageException($"the key '{text}' is not hex"), bucket) { Sort = sort }
+        ? new DynamoKey(FromHex(text) ?? throw NotHex(text), bucket) { Sort = sort }
         : new DynamoKey(text, bucket) { Sort = sort };
 
     /// <summary>True if <see cref="Format"/> prints some binary key as this text.</summary>
@@ -26,4 +24,7 @@ internal static class KeySyntax
         var digits = text.StartsWith("0x", StringComparison.OrdinalIgnoreCase) ? text[2..] : text;
         return digits.Length % 2 == 0 && digits.All(char.IsAsciiHexDigit) ? Convert.FromHexString(digits) : null;
     }
+
+    private static DynamoBadRequestException NotHex(string text) =>
+        DynamoBadRequestException.Of(new($"the key '{text}' is not hex", "key"));
 }

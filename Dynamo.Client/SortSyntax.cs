@@ -1,9 +1,8 @@
 using System.Globalization;
-using Dynamo.Client;
 
-namespace Dynamo.Cli.Options;
+namespace Dynamo.Client;
 
-/// <summary>The notation of a sort key on the command line or in an import file.</summary>
+/// <summary>The notation of a sort key on the command line, over HTTP or in an import file.</summary>
 internal enum SortType
 {
     Text,
@@ -15,12 +14,20 @@ internal enum SortType
 /// <summary>How sort keys are parsed and printed. The encodings are those of <see cref="DynamoSortKey"/>.</summary>
 internal static class SortSyntax
 {
+    /// <summary>The words for <see cref="SortType"/>, in its order.</summary>
+    public static readonly string[] Names = ["text", "hex", "number", "time"];
+
+    public static string NameOf(SortType type) => Names[(int)type];
+
+    /// <returns>Null: no type has this name.</returns>
+    public static SortType? TypeNamed(string name) => Array.IndexOf(Names, name) is >= 0 and var index ? (SortType)index : null;
+
     /// <returns>Null: the text is not of the type; see <see cref="Expected"/>.</returns>
     public static DynamoSortKey? Parse(string text, SortType type) => type switch
     {
         SortType.Hex => KeySyntax.FromHex(text) is { } bytes ? new DynamoSortKey(bytes) : default(DynamoSortKey?),
         SortType.Number => ParseNumber(text.Trim()),
-        SortType.Time => TimeSyntax.Default.Parse(text) is { } time ? DynamoSortKey.FromTime(time) : default(DynamoSortKey?),
+        SortType.Time => ParseTime(text),
         _ => DynamoSortKey.FromText(text),
     };
 
@@ -55,10 +62,19 @@ internal static class SortSyntax
         }
     }
 
+    /// <summary>The key as text, with a space between the parts of a tuple.</summary>
+    /// <returns>Null: it is not of the types.</returns>
+    public static string? Decode(DynamoSortKey key, IReadOnlyList<SortType> types) =>
+        (types.Count > 1 ? null : Format(key, types.ElementAtOrDefault(0)))
+        ?? (FormatParts(key, types) is { } parts ? string.Join(' ', parts) : null);
+
     /// <summary>The key for a line of text: decoded if it is of the types, and otherwise in hex.</summary>
     public static string Show(DynamoSortKey key, IReadOnlyList<SortType> types) =>
-        (types.Count > 1 ? null : Format(key, types.ElementAtOrDefault(0)))
-        ?? (FormatParts(key, types) is { } parts ? string.Join(' ', parts) : KeySyntax.Format(key.Bytes.Span, asHex: true));
+        Decode(key, types) ?? KeySyntax.Format(key.Bytes.Span, asHex: true);
+
+    // A time without a zone is in UTC.
+    private static DynamoSortKey? ParseTime(string text) => TimeText.Parse(text) is { } time
+        ? DynamoSortKey.FromTime(new DateTimeOffset(time, TimeSpan.Zero)) : default(DynamoSortKey?);
 
     private static DynamoSortKey? ParseNumber(string text)
     {
