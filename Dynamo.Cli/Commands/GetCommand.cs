@@ -25,7 +25,7 @@ internal static class GetCommand
             else if (parsed.GetValue(raw)) PrintRaw(got);
             // Someone sits at the shell: the conflict can be resolved at once.
             else if (Connections.AreKept && ShellLines.IsTerminal && got.Values.Count > 1 && got.Data.Count == 0)
-                await ResolveCommand.ChooseAsync(dynamo, key, parsed, got, number: null, ttl: null, cancellation);
+                await ResolveCommand.ChooseAsync(dynamo, key, parsed, got, ttl: null, cancellation);
             else PrintText(got);
             return got.IsFound ? ExitCodes.Done : ExitCodes.NotFound;
         });

@@ -15,30 +15,15 @@ internal static class ResolveCommand
     public static Command Create()
     {
         var key = new KeyOptions(isWrite: true);
-        var number = new Argument<int?>("number")
-        {
-            Description = "The sibling to keep, from 1; needs --context. If omitted, lists them and prompts.",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
         var ttl = CommandLine.Ttl(
             "New time to live: a number with ms, s, m, h or d, or never. Default: the sibling keeps its expiry.");
-        var context = new Option<string?>("--context")
-        {
-            Description = "The context of the 'get --json' that showed the siblings. Exits 4 if the key has changed since.",
-        };
-        var command = key.AddTo(
-            new Command("resolve", "Keeps one of a key's siblings and discards the others.") { number, context, ttl });
+        const string description = "Lists a key's siblings, asks which one to keep, and discards the others. "
+            + "A script uses 'get --json' and 'put --context'.";
+        var command = key.AddTo(new Command("resolve", description) { ttl });
         command.SetAction(async (parsed, cancellation) =>
         {
-            DynamoContext? seen = parsed.GetValue(context) is { } text ? DynamoContext.Parse(text) : null;
-            if (seen is null && parsed.GetValue(number) is not null)
-                throw new UsageException(
-                    "a sibling's number needs --context: pass the context that 'dynamo get --json' printed with the "
-                    + "siblings, or omit the number to choose from a list");
             var dynamo = await Connections.ClientAsync(await key.ClientAsync(parsed, cancellation), cancellation);
             var got = await dynamo.GetAsync(key.Key(parsed), key.Settings(parsed), cancellation);
-            if (seen is not null && seen != got.Context)
-                throw new DynamoConditionException("the key has changed since --context was read: get it again", got.Context);
             if (!got.IsFound)
             {
                 await key.PrintNotFoundAsync(parsed, dynamo, cancellation);
@@ -46,22 +31,20 @@ internal static class ResolveCommand
             }
             if (got.Data.Count > 0) throw new FailedException($"the key {key.KeyText(parsed)} holds a data type, which cannot be chosen: 'dynamo put' replaces all that it holds");
             if (got.Values.Count < 2) throw new FailedException($"the key {key.KeyText(parsed)} has no siblings to choose from");
-            await ChooseAsync(dynamo, key, parsed, got, parsed.GetValue(number), parsed.GetValue(ttl), cancellation);
+            await ChooseAsync(dynamo, key, parsed, got, parsed.GetValue(ttl), cancellation);
             return ExitCodes.Done;
         });
         return command;
     }
 
     /// <param name="got">Has just been read.</param>
-    /// <param name="number">From 1. Null: the user is asked.</param>
     /// <param name="ttl">Null: the sibling keeps its expiry.</param>
     public static async Task ChooseAsync(
-        DynamoClient dynamo, KeyOptions key, ParseResult parsed, GetResult got, int? number, TimeSpan? ttl,
-        CancellationToken cancellation)
+        DynamoClient dynamo, KeyOptions key, ParseResult parsed, GetResult got, TimeSpan? ttl, CancellationToken cancellation)
     {
         var readAt = dynamo.Now;
-        if (number is null) Show(got);
-        if ((number ?? Ask(got.Values.Count)) is not { } chosen) return;
+        Show(got);
+        if (Ask(got.Values.Count) is not { } chosen) return;
         if (chosen < 1 || chosen > got.Values.Count) throw new UsageException($"the sibling number must be between 1 and {got.Values.Count} (got {chosen})");
         var (type, encoding, ttlAtRead) = got.Metadata[chosen - 1];
         var remaining = ttlAtRead - (dynamo.Now - readAt);
@@ -97,7 +80,8 @@ internal static class ResolveCommand
         {
             Console.Out.Write(question);
             answer = Console.In.ReadLine()?.Trim()
-                ?? throw new UsageException("nothing was resolved, as the input has ended: pass the sibling's number and --context");
+                ?? throw new UsageException(
+                    "nothing was resolved, as the input has ended: a script writes its choice with 'dynamo put --context'");
         }
         if (string.IsNullOrEmpty(answer)) return null;
         return int.TryParse(answer, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : throw new UsageException($"the sibling number must be between 1 and {count} (got '{answer}')");

@@ -30,7 +30,7 @@ internal sealed class HandOffs(ClusterDirectory cluster, IReadOnlyList<NodeTrans
     {
         NodeId[] down = [.. Needed().Intersect(cluster.Unreachable).Order()];
         if (down.Length > 0)
-            return $"a handoff waits for members that are down: start {NodeNames.Some(down)}, and run the command again";
+            return $"a handoff waits for members that are down: start {NodeNames.Some(down)}, and run 'dynamo admin transfers --wait'";
         var holders = Leaving.Where(node => OnlyCopies.AreAt(cluster.State, node));
         return holders.Select(node => OnlyCopies.Refusal(node)).FirstOrDefault();
     }
@@ -42,7 +42,7 @@ internal sealed class HandOffs(ClusterDirectory cluster, IReadOnlyList<NodeTrans
         NodeId[] down = [.. cluster.State.RingMembers.Intersect(cluster.Unreachable).Order()];
         var isMoving = nodes.SelectMany(node => node.Receiving ?? []).Any(transfer => transfer.Waiting == "");
         if (cluster.State.Ring.IsSettled || isMoving || down.Length == 0) return null;
-        return $"the plan waits for members that are down: start {NodeNames.Some(down)}, and run the command again";
+        return $"the plan waits for members that are down: start {NodeNames.Some(down)}, and run 'dynamo admin transfers --wait'";
     }
 
     // A leaving node may hold hints for any member, and a change of N needs them all.

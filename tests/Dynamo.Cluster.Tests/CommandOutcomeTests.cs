@@ -73,7 +73,8 @@ public sealed class CommandOutcomeTests(ITestOutputHelper output) : IDisposable
         await StartEastAsync();
         await DoneAsync("put kept value");
         await DoneAsync("admin leave n3");
-        await DoneAsync("admin commit --wait --yes");
+        await DoneAsync("admin commit --yes");
+        await Waiting.UntilAsync(async () => await _admin.RingAsync(Healthy.Address, Limit) is { Epoch: > 1, IsSettled: true }, Limit);
         _east.Nodes[1].Kill();
 
         var stuck = await RunAsync("admin transfers --wait", Healthy);
@@ -84,6 +85,19 @@ public sealed class CommandOutcomeTests(ITestOutputHelper output) : IDisposable
         Assert.Equal((3, true), (stuck.Status, stuck.Errors.Contains("that are down: start n2", StringComparison.Ordinal)));
         Assert.Empty(JsonNode.Parse(report)!["transfers"]!.AsArray());
         Assert.Contains("gone: n3 (left)", await DoneAsync("admin status"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_commit_that_waits_ends_after_the_leave()
+    {
+        await StartEastAsync();
+        await DoneAsync("put kept value");
+        await DoneAsync("admin leave n3");
+
+        await DoneAsync("admin commit --wait --yes");
+
+        var cluster = await _admin.ClusterAsync(Healthy.Address, Limit);
+        Assert.Equal(["n1", "n2"], cluster.Present.Select(member => member.Id.Name));
     }
 
     [Fact]
@@ -137,7 +151,6 @@ public sealed class CommandOutcomeTests(ITestOutputHelper output) : IDisposable
         await DoneAsync("admin link {west}");
         var setUp = await _dynamo.RunOnAsync(SetUp, "shell", "--contact", $"{Healthy.Address}", "--timeout", "1m");
         Assert.True(setUp.Status == 0, setUp.Errors);
-        _placeholders["{context}"] = (string)JsonNode.Parse(await DoneAsync("get twins --json"))!["context"]!;
         await File.WriteAllTextAsync(Path.Combine(_dynamo.Folder, "rows.csv"), "id,name\nimported,Ada\n");
     }
 
@@ -182,7 +195,8 @@ public sealed class CommandOutcomeTests(ITestOutputHelper output) : IDisposable
     private async Task<Outcome> RunAsync(string line, WiredNode contact)
     {
         var words = line.Split(' ').Select(word => _placeholders.GetValueOrDefault(word, word));
-        var outcome = await _dynamo.RunAsync([.. words, "--contact", $"{contact.Address}", "--timeout", RequestTimeout]);
+        string[] arguments = [.. words, "--contact", $"{contact.Address}", "--timeout", RequestTimeout];
+        var outcome = await (arguments is ["resolve", ..] ? _dynamo.RunOnAsync(["1"], arguments) : _dynamo.RunAsync(arguments));
         output.WriteLine($"{line}: exit {outcome.Status} {outcome.Errors.Trim()}");
         return outcome;
     }

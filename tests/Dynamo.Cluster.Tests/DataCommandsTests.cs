@@ -74,7 +74,7 @@ public sealed partial class DataCommandsTests(ThreeNodes nodes) : IClassFixture<
         await Waiting.UntilAsync(async () => (await nodes.Cli.RunAsync("get", "brief")).Status != 0, TimeSpan.FromMinutes(1));
         Assert.Equal(["2"], Lines(await DoneAsync("counter", "get", "lasting")));
         await DoneAsync("admin", "bucket", "sessions", "--ttl", "90s");
-        Assert.Contains("values expire after 90 s", await DoneAsync("admin", "bucket", "sessions"));
+        Assert.Contains("new values expire after 90 s", await DoneAsync("admin", "bucket", "sessions"));
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed partial class DataCommandsTests(ThreeNodes nodes) : IClassFixture<
     [InlineData("--blind and --if-unchanged cannot be combined", "put", "k", "v", "--if-unchanged", "--blind")]
     [InlineData("--if-unchanged needs --context", "put", "k", "v", "--if-unchanged")]
     [InlineData("--if-unchanged needs --context", "delete", "k", "--if-unchanged")]
-    [InlineData("a sibling's number needs --context", "resolve", "k", "1")]
+    [InlineData("'1'", "resolve", "k", "1")]
     [InlineData("run the reader with --exec", "watch", "--cursor-file", "cursor")]
     [InlineData("the map's update is empty", "map", "update", "k")]
     [InlineData("--incr a=b: b is not a 64-bit integer", "map", "update", "k", "--incr", "a=b")]
@@ -194,29 +194,37 @@ public sealed partial class DataCommandsTests(ThreeNodes nodes) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_sibling_is_chosen_by_its_number_only_if_the_key_is_unchanged()
+    public async Task A_script_resolves_siblings_by_a_put_and_not_by_a_number()
     {
         await nodes.Cli.RunOnAsync(["put chosen a --w 3", "put chosen b --blind --w 3"], "shell");
-        var before = await GetAsync("chosen");
-        await DoneAsync("put", "chosen", "late", "--blind", "--w", "3");
+        var (context, _) = await GetAsync("chosen");
 
-        await RefusedAsync(
-            4, "dynamo: nothing was written: the key has changed since --context was read: get it again\n",
-            "resolve", "chosen", "2", "--context", before.Context);
+        var byNumber = await nodes.Cli.RunAsync("resolve", "chosen", "2", "--context", context);
+        var unanswered = await nodes.Cli.RunOnAsync([], "resolve", "chosen");
 
-        var after = await GetAsync("chosen");
-        await DoneAsync("resolve", "chosen", "3", "--context", after.Context);
-        Assert.Equal([after.Values[2]], (await GetAsync("chosen")).Values);
+        Assert.Equal((2, 2, 2), (byNumber.Status, unanswered.Status, (await GetAsync("chosen")).Values.Length));
+        Assert.Contains("dynamo put --context", unanswered.Errors, StringComparison.Ordinal);
+        await DoneAsync("put", "chosen", "b", "--context", context);
+        Assert.Equal(["b"], (await GetAsync("chosen")).Values);
+    }
+
+    [Fact]
+    public async Task A_new_ttl_of_a_bucket_is_said_to_spare_its_existing_values()
+    {
+        var said = await DoneAsync("admin", "bucket", "visits", "--ttl", "2s");
+
+        Assert.Matches("new values expire after 2 s.*\nexisting values keep their expiry", said);
     }
 
     [Fact]
     public async Task The_chosen_sibling_keeps_its_expiry()
     {
         await nodes.Cli.RunOnAsync(["put token lasting --w 3", "put token brief --blind --ttl 1h --w 3"], "shell");
-        var (context, values) = await GetAsync("token");
+        var (_, values) = await GetAsync("token");
 
-        await DoneAsync("resolve", "token", $"{Array.IndexOf(values, "brief") + 1}", "--context", context);
+        await nodes.Cli.RunOnAsync([$"{Array.IndexOf(values, "brief") + 1}"], "resolve", "token");
 
+        Assert.Equal(["brief"], (await GetAsync("token")).Values);
         Assert.Matches(@"""ttlMs"":3\d{6}\b", await DoneAsync("get", "token", "--json"));
     }
 

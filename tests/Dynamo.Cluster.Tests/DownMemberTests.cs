@@ -33,7 +33,7 @@ public sealed class DownMemberTests : IDisposable
 
         Assert.Subset(printed, new HashSet<string> { "backupAgeMs.", "split.", "nodes.seen.", "nodes.keys.", "feeds.bucket." });
         Assert.Empty(printed.Except(served.Select(path => path.Replace("report.", "", StringComparison.Ordinal))));
-        Assert.Matches("no answer from n3", await AdminAsync(0, "hints"));
+        Assert.Matches("no answer from n3", await AdminAsync(3, "hints"));
         Assert.Matches("n3 .*no answer", await AdminAsync(3, "ping"));
         Assert.Matches("not reached: n3", await AdminAsync(3, "buckets"));
         Assert.Matches("(?s)n2: 5.*n3: skipped", await AdminAsync(3, "rate", "5MiB"));

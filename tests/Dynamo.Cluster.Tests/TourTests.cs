@@ -100,7 +100,7 @@ public sealed partial class TourTests : IDisposable
             await Waiting.UntilAsync(async () => (await TypeAsync(unaware)).Output.EndsWith('0'), Limit);
         }
         await OnceAsync("dynamo put cart:3", @"stored: [^\n]*n[235] \(for n[46]\)[^\n]* 2 needed");
-        await UntilAsync("dynamo admin hints", @"(│ n[235] +│ n[46] +│ +1 │.*){2}2 hints in total");
+        await UntilAsync("dynamo admin hints", @"(│ n[235] +│ n[46] +│ +1 │.*){2}2 hints in total", status: 3);
         await OnceAsync("start 4; start 6");
         await UntilAsync("dynamo admin hints", "^0 hints in total$");
         // Once one of the two has its hint, anti-entropy may bring the value to the other first.
@@ -147,11 +147,12 @@ public sealed partial class TourTests : IDisposable
     }
 
     /// <summary>Repeats a command that changes nothing, where the reader would wait.</summary>
-    private async Task UntilAsync(string start, string effect)
+    private async Task UntilAsync(string start, string effect, int status = 0)
     {
         var command = NextCommand(start, effect);
         await Waiting.UntilAsync(
-            async () => await TypeAsync(command) is (0, var output) && Shows(output, effect), Limit, $"{command}: {effect}");
+            async () => await TypeAsync(command) is var (ended, output) && ended == status && Shows(output, effect),
+            Limit, $"{command}: {effect}");
     }
 
     private string NextCommand(string start, string effect)

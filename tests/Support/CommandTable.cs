@@ -43,7 +43,7 @@ internal static class CommandTable
     [
         new("put new apple", Done, DoneOrFails, ("get new", "^apple$")),
         new("delete doomed", Done, DoneOrFails, ("list --prefix doomed", "^$")),
-        new("resolve twins 1 --context {context}", Done, DoneOrFails, ("get twins --raw", "^(one|two)$")),
+        new("resolve twins", Done, DoneOrFails, ("get twins --raw", "^(one|two)$")),
         new("delete-items cart", Done, DoneOrFails, ("query cart", "^$")),
         new("import rows.csv --key id --value name", Done, DoneOrFails, ("get imported", "^Ada$")),
         new("export out.jsonl --bucket shop", Done, DoneOrFails),

@@ -67,6 +67,7 @@ internal static class BucketCommand
             return;
         }
         Print(name, result.Version, result.Options, result.State.IsLinearizable(name));
+        if (patch.Values.ContainsKey("ttl")) Console.Out.WriteLine("existing values keep their expiry, also if they have none");
         foreach (var (option, value) in RegisterOption.InForce(result.State, name))
         {
             var text = option.Type switch { OptionType.Switch => "", OptionType.Number => $" {value}", _ => $" {Human.Life(value)}" };
@@ -84,7 +85,7 @@ internal static class BucketCommand
         ? "no siblings"
         : $"{ConflictWords.Of(options.Conflicts)}, warns above {options.WarnSiblings} siblings";
 
-    private static string Life(long ttlMs) => ttlMs == 0 ? "" : $", values expire after {Human.Life(ttlMs)}";
+    private static string Life(long ttlMs) => ttlMs == 0 ? "" : $", new values expire after {Human.Life(ttlMs)}";
 
     private static string Strict(string name, int needed) => needed == 0 ? "" : $"{name} {needed}, ";
 }

@@ -5,7 +5,6 @@ using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Commands.Admin;
@@ -19,7 +18,7 @@ internal static class CommitCommand
     public static Command Create()
     {
         var id = new Argument<string?>("plan") { Description = "Commit only if the plan still has this id, from 'dynamo admin plan'.", Arity = ArgumentArity.ZeroOrOne };
-        var wait = CommandLine.Flag("--wait", "Wait until all partitions have moved.");
+        var wait = CommandLine.Flag("--wait", "Wait until the plan and its handoffs have ended, as 'transfers --wait' does.");
         var whenPossible = CommandLine.Flag("--when-possible", "If members are down, start the plan once each has been back.");
         var confirm = new Confirmation("Proceed even if this makes data unavailable, or may lose acknowledged writes.");
         return AdminCall.Make(new Command("commit", Description) { id, wait, whenPossible, confirm.Yes }, async call =>
@@ -90,10 +89,7 @@ internal static class CommitCommand
 
     private static async Task UntilMovedAsync(AdminCall call, ClusterInfo cluster, PlanReport plan)
     {
-        var fate = await new ClusterPoll(call, cluster).UntilAsync(
-            (_, now) => Task.FromResult(plan.FateIn(now.Directory.State)),
-            fate => fate != PlanFate.Pending, TimeSpan.MaxValue);
-        if (fate == PlanFate.Dropped)
-            throw new FailedException($"plan {plan.Id} was cleared or overtaken by another: see 'dynamo admin status'");
+        var whyDropped = $"plan {plan.Id} was cleared or overtaken by another: see 'dynamo admin status'";
+        await new PlanWait(call, plan.FateIn, whyDropped).RunAsync(cluster);
     }
 }

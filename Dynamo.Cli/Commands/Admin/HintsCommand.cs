@@ -8,13 +8,15 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin hints`.</summary>
 internal static class HintsCommand
 {
+    private const string Description = "Shows pending hints by holder and owner; exits 3 if a node does not respond.";
+
     public static Command Create() =>
-        AdminCall.Make(new Command("hints", "Shows pending hints by holder and owner."), async call =>
+        AdminCall.Make(new Command("hints", Description), async call =>
         {
             var held = await HintsDocument.ReadAsync(call.Admin, await call.ClusterAsync(), call.Timeout, call.Cancellation);
             if (call.IsJson) JsonLine.PrintDocument(held);
             else PrintTable(held);
-            return ExitCodes.Done;
+            return held.Nodes.All(holder => holder.Answers) ? ExitCodes.Done : ExitCodes.Failed;
         });
 
     private static void PrintTable(HintsDocument held)

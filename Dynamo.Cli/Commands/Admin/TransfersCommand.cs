@@ -5,7 +5,6 @@ using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client.Admin;
 using Dynamo.Client.Documents;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 
@@ -17,7 +16,6 @@ internal static class TransfersCommand
     private const string Cleared = "the plan was cleared, or dropped by a later change: see 'dynamo admin status'";
 
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan MaxStall = TimeSpan.FromMinutes(1);
 
     public static Command Create()
     {
@@ -48,43 +46,12 @@ internal static class TransfersCommand
     {
         var (_, first) = await call.FindAsync();
         if (first.Ring.PartitionCount == 0) throw new FailedException($"node {first.Node} has no ring yet");
-        var stall = new Stopwatch();
-        var last = await new ClusterPoll(call, first).UntilAsync(PollAsync, poll => poll.IsFinal, TimeSpan.MaxValue);
-        if (last.Failure is { } failure) throw new FailedException(failure);
-        if (call.IsJson) PrintJson(last.Ring, last.Nodes, toGo: null);
-        else PrintTable(last.Ring, last.Nodes, toGo: null);
+        var wait = new PlanWait(call, now => PlanFates.OfCurrent(first.Directory.State, now), Cleared);
+        var (ring, nodes) = await wait.RunAsync(first);
+        if (call.IsJson) PrintJson(ring, nodes, toGo: null);
+        else PrintTable(ring, nodes, toGo: null);
         return ExitCodes.Done;
-
-        async Task<Poll> PollAsync(NodeAddress contact, ClusterInfo now)
-        {
-            var fate = PlanFates.OfCurrent(first.Directory.State, now.Directory.State);
-            if (fate == PlanFate.Dropped) return new(now.Ring, [], IsDone: false, Cleared);
-            if (fate == PlanFate.Pending)
-            {
-                var moving = await call.Admin.TransfersAsync(contact, call.Timeout, call.Cancellation);
-                return new(now.Ring, moving, IsDone: false, IfLasting(new HandOffs(now.Directory, moving).WhyPlanStalls()));
-            }
-
-            // A former owner reports its handoffs only once it knows that the plan has ended.
-            var spread = new StateSpread(call.Admin.Nodes, contact, call.Timeout, call.Cancellation) { IsOfRing = true };
-            var cluster = await spread.UntilAsync(HaveSameOwners, call.Timeout);
-            var nodes = await call.Admin.TransfersAsync(contact, call.Timeout, call.Cancellation);
-            var handOffs = new HandOffs(cluster, nodes);
-            var whySilent = IfLasting(handOffs.Silent.Length == 0 ? null
-                : $"no answer from {NodeNames.Some(handOffs.Silent)}, whose handoffs may not have ended");
-            return new(now.Ring, nodes, spread.IsAgreed && handOffs.AreDone, handOffs.WhyStuck() ?? whySilent);
-        }
-
-        string? IfLasting(string? obstacle)
-        {
-            if (obstacle is null) stall.Reset();
-            else stall.Start();
-            return stall.Elapsed < MaxStall ? null : obstacle;
-        }
     }
-
-    private static bool HaveSameOwners(ClusterState one, ClusterState other) =>
-        one.Ring.IsSamePlan(other.Ring) && one.Ring.IsSettled == other.Ring.IsSettled;
 
     // Transfers that progress come before those that wait.
     private static (string Kind, NodeId Node, PartitionTransfer Report)[] Rows(IReadOnlyList<NodeTransfers> nodes) =>
@@ -131,9 +98,4 @@ internal static class TransfersCommand
             json.WriteFields(JsonLine.FieldsOf(TransferDocument.Of(node, kind == "receives" ? "receive" : "hand-off", report)));
         json.WriteNodes("silent", Silent(nodes));
     });
-
-    private sealed record Poll(RingInfo Ring, IReadOnlyList<NodeTransfers> Nodes, bool IsDone, string? Failure)
-    {
-        public bool IsFinal => IsDone || Failure is not null;
-    }
 }
