@@ -31,6 +31,14 @@ internal sealed record LocalCluster(
     /// <summary>So many clusters share the machine's memory; null: one.</summary>
     public int? Datacenters { get; init; }
 
+    /// <summary>A `dynamo up` has started nodes, and has not seen them agree. The next one goes on from there.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsStarting { get; init; }
+
+    /// <summary>The cluster is a new data centre that `dynamo up` has yet to link to the others.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsLink { get; init; }
+
     [JsonIgnore]
     public IReadOnlyList<LocalNode> Present => [.. Nodes.Where(n => !n.IsGone)];
 

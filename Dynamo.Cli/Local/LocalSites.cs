@@ -39,17 +39,17 @@ internal static class LocalSites
             {
                 var site = Of(folder, name);
                 var former = site.Load();
-                if (former is null ? !(i < count) : former.Present.All(NodeProcesses.IsRunning) && !asked.ChangesSettings)
-                    continue;
+                if (former is null && !(i < count)) continue;
                 if (former?.Nodes.Any(NodeProcesses.IsRunning) != true) stopped.Add(site);
                 var request = asked with { Port = asked.Port + (i * nodes), HttpPort = asked.HttpPort + (i * nodes) };
                 if (former is null)
                 {
                     var port = request.Port ?? LocalStart.FirstPort + (i * nodes);
                     request = request with { Nodes = nodes, Port = port, Set = [(Secret, secret), .. asked.Set], Site = (name, count!.Value) };
+                    request = request with { NeedsLink = host is not null };
                 }
-                await LocalStart.RunAsync(site, request, admin, cancellation);
-                if (former is null && host is not null) await LinkAsync(admin.Value, host, site, cancellation);
+                if (former is null || !IsUp(former, request)) await LocalStart.RunAsync(site, request, admin, cancellation);
+                if (host is not null && site.Load()!.NeedsLink) await LinkAsync(admin.Value, host, site, cancellation);
                 host ??= site;
             }
         }
@@ -60,11 +60,15 @@ internal static class LocalSites
         }
     }
 
+    private static bool IsUp(LocalCluster site, UpRequest asked) =>
+        !site.IsStarting && site.Present.All(NodeProcesses.IsRunning) && !asked.Beyond(site).ChangesSettings;
+
     private static async Task LinkAsync(
         DynamoAdmin admin, ClusterFolder host, ClusterFolder site, CancellationToken cancellation)
     {
         var name = await admin.LinkAsync(ContactOf(host), ContactOf(site), LinkLimit, cancellation);
         await admin.SyncAsync(ContactOf(host), name, TimeSpan.MaxValue, cancellation: cancellation);
+        site.Save(site.Load()! with { NeedsLink = false });
     }
 
     private static NodeAddress ContactOf(ClusterFolder site) => NodeAddress.Parse(site.Load()!.Present[0].Address);

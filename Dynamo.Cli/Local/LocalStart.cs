@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
@@ -20,7 +21,19 @@ internal sealed record UpRequest(
     /// <summary>The name of a new cluster that is one of several data centres, and their number.</summary>
     public (string Name, int Of)? Site { get; init; }
 
+    /// <summary>That new cluster is to be linked to one that exists.</summary>
+    public bool NeedsLink { get; init; }
+
     public bool ChangesSettings => Set.Count + Unset.Count > 0;
+
+    /// <summary>The request without what the cluster has already, so that an interrupted command can be repeated.</summary>
+    public UpRequest Beyond(LocalCluster known) => this with
+    {
+        Port = Port == NodeAddress.Parse(known.Present[0].Address).Port ? null : Port,
+        HttpPort = HttpPort == known.Present[0].HttpPort ? null : HttpPort,
+        Set = [.. Set.Where(setting => known.GivenSettings.GetValueOrDefault(setting.Key) != setting.Value)],
+        Unset = [.. Unset.Where(known.GivenSettings.ContainsKey)],
+    };
 }
 
 /// <summary>Starts a local cluster: a new one, or the stopped nodes of the folder's cluster with their data.</summary>
@@ -28,11 +41,12 @@ internal static class LocalStart
 {
     public const int MaxNodes = 50;
     public const int FirstPort = 7100;
-    private static readonly TimeSpan ReadyLimit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan InitLimit = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(1);
 
     // A request to a node that does not listen yet is lost, so it is retried soon, but less often on a slow machine.
     private static readonly TimeSpan FirstAskLimit = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan LastAskLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(50);
 
     /// <summary>An administrator for starting nodes: opened only once they run, and quick to retry a node that was not listening yet.</summary>
@@ -47,6 +61,7 @@ internal static class LocalStart
     {
         // Ctrl-C is only heeded once the command has returned to its caller. Until then it ends the process at once, which would leave the nodes running.
         await Task.Yield();
+        if (folder.Load() is { IsStarting: true } begun && begun.Present.Any(NodeProcesses.IsRunning)) asked = asked.Beyond(begun);
         // The lock makes the folder, and nothing is written for a request that is refused.
         var planned = Plan(folder, asked);
         if (TlsFromEnvironment.Read() is not null && !NodeFiles.MayEnableTls(folder, planned))
@@ -54,7 +69,7 @@ internal static class LocalStart
         if (asked.ChangesSettings) await NodeFiles.CheckGivenAsync(folder, planned, cancellation);
         using var _ = folder.Lock();
         var servesWithout = asked.Add is null && folder.Load() is not null;
-        var cluster = Plan(folder, asked);
+        var cluster = Plan(folder, asked) with { IsStarting = true };
         var running = cluster.Present.Where(NodeProcesses.IsRunning).ToArray();
         // Adding nodes to a running cluster leaves stopped ones alone: a lost node may be the one that a new node replaces.
         var missing = (asked.Add is { } add && running.Length > 0 ? cluster.Nodes.TakeLast(add) : cluster.Present.Except(running)).ToArray();
@@ -87,6 +102,7 @@ internal static class LocalStart
             throw;
         }
         failures = [.. busy.Select(b => b.Why!), .. failures];
+        if (failures.Count == 0) folder.Save(cluster = cluster with { IsStarting = false });
         return failures.Count == 0 ? cluster : throw new FailedException($"{string.Join("; ", failures)}. The other nodes run in the background: 'dynamo down --dir {ShellQuoting.Quote(folder.Path)}' stops them");
     }
 
@@ -121,7 +137,7 @@ internal static class LocalStart
         if (running > 0 && asked is { HttpPort: not null, Add: null })
             throw new UsageException($"the cluster in {folder.Path} is running: omit --http-port");
         if (asked.Add is { } add) return More(known, add);
-        if (running == known.Present.Count)
+        if (running == known.Present.Count && !known.IsStarting)
             throw new UsageException($"the cluster in {folder.Path} is running: 'dynamo down --dir {ShellQuoting.Quote(folder.Path)}' stops it");
         return asked.Port is { } port ? known.With(known.Present.Select((n, i) => n with { Address = $"127.0.0.1:{port + i}", HttpPort = null })) : known;
     }
@@ -148,6 +164,7 @@ internal static class LocalStart
         {
             Zones = asked.Zones,
             Datacenters = asked.Site?.Of,
+            NeedsLink = asked.NeedsLink,
         };
     }
 
@@ -165,10 +182,11 @@ internal static class LocalStart
         ClusterFolder folder, LocalCluster cluster, DynamoAdmin admin, List<LocalNode> awaited, bool servesWithout, CancellationToken cancellation)
     {
         var failures = new List<string>();
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(ReadyLimit);
-        for (var timeout = FirstAskLimit; !await IsAgreedAsync(admin, cluster, awaited, timeout); timeout = Min(timeout * 1.25, AskLimit))
+        var (progress, clock) = (new StartProgress(), Stopwatch.StartNew());
+        for (var timeout = FirstAskLimit; ; timeout = Min(timeout * 1.25, LastAskLimit))
         {
+            var statuses = await StatusesAsync(admin, awaited, timeout);
+            if (await IsAgreedAsync(admin, cluster, awaited, statuses)) break;
             if (awaited.Find(n => !NodeProcesses.IsRunning(n)) is { } dead)
             {
                 // Ctrl-C reaches young nodes as well.
@@ -181,21 +199,20 @@ internal static class LocalStart
                 folder.Save(cluster);
                 continue;
             }
-            try
-            {
-                await Task.Delay(Between, limit.Token);
-            }
-            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-            {
-                failures.Add($"{await WhoIsLateAsync(admin, awaited)} within {ReadyLimit.TotalSeconds}s: see the logs in {folder.Path}");
-                return servesWithout ? (cluster, failures) : throw new FailedException(string.Join("; ", failures));
-            }
+            await Task.Delay(Between, cancellation);
+            if (!progress.HasStalled([.. awaited.Zip(statuses, StartOf)], clock.Elapsed)) continue;
+            failures.Add($"{await WhoIsLateAsync(admin, awaited)}, and the start has made no progress for "
+                + $"{StartProgress.StallLimit.TotalSeconds}s: see the logs in {folder.Path}");
+            return servesWithout ? (cluster, failures) : throw new FailedException(string.Join("; ", failures));
         }
         // A node that has left or was removed while it did not run learns so from the others, and ends itself soon.
         var leaving = await GoneAsync(admin, awaited, awaited);
         if (leaving.Length > 0) folder.Save(cluster = cluster.With(leaving));
         return (cluster, failures);
     }
+
+    private static NodeStart StartOf(LocalNode node, NodeStatus? status) =>
+        new(node.Name, NodeProcesses.WorkOf(node), status?.StateHash, HasRing: status?.RingEpoch > 0);
 
     private static async Task<string> WhoIsLateAsync(DynamoAdmin admin, List<LocalNode> nodes)
     {
@@ -208,9 +225,8 @@ internal static class LocalStart
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
-    private static async Task<bool> IsAgreedAsync(DynamoAdmin admin, LocalCluster cluster, List<LocalNode> nodes, TimeSpan timeout)
+    private static async Task<bool> IsAgreedAsync(DynamoAdmin admin, LocalCluster cluster, List<LocalNode> nodes, NodeStatus?[] statuses)
     {
-        var statuses = await StatusesAsync(admin, nodes, timeout);
         if (statuses.All(s => s is { RingEpoch: > 0 } && s.StateHash == statuses[0]!.StateHash && s.Members >= nodes.Count
             && !nodes.Exists(n => s.Unreachable.Contains(new NodeId(n.Name)))))
             return true;
@@ -223,8 +239,8 @@ internal static class LocalStart
     // The folder has all of the cluster's nodes, so no other node can have the cluster that they wait for.
     private static Task<InitResult> InitAsync(DynamoAdmin admin, NodeAddress contact, string[] warnings) =>
         Array.Exists(warnings, warning => warning.Contains(Joining.FromCopies, StringComparison.Ordinal))
-            ? admin.InitFromCopiesAsync(contact, acceptsAbsent: false, ReadyLimit)
-            : admin.InitAsync(contact, ReadyLimit);
+            ? admin.InitFromCopiesAsync(contact, acceptsAbsent: false, InitLimit)
+            : admin.InitAsync(contact, InitLimit);
 
     // Gossip alone needs several rounds of a second each, so nodes that differ are told to gossip at once.
     private static void Introduce(DynamoAdmin admin, List<LocalNode> nodes, NodeStatus?[] statuses)

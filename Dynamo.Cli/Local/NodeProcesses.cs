@@ -75,6 +75,21 @@ internal static partial class NodeProcesses
         return process is not null;
     }
 
+    /// <summary>The processor time that the node has used; zero if it does not run.</summary>
+    public static TimeSpan WorkOf(LocalNode node)
+    {
+        using var process = Find(node);
+        try
+        {
+            return process?.TotalProcessorTime ?? TimeSpan.Zero;
+        }
+        catch (Exception e) when (e is InvalidOperationException or Win32Exception)
+        {
+            // It has just ended.
+            return TimeSpan.Zero;
+        }
+    }
+
     /// <summary>Asks all nodes to shut down cleanly, and kills those that have not stopped within 10 s.</summary>
     /// <returns>The names of the killed nodes.</returns>
     public static async Task<IReadOnlyList<string>> StopAsync(IEnumerable<LocalNode> nodes)
