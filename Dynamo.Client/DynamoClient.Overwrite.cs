@@ -74,6 +74,8 @@ public sealed partial class DynamoClient
     /// <summary>As far as this client has heard.</summary>
     internal bool IsLinearizable(string bucket) => State?.IsLinearizable(bucket) == true;
 
+    internal bool HasLinearizableBuckets => State?.BucketTable.Linearizable.Count > 0;
+
     /// <summary>Runs a read and its write after this client's earlier ones of the key. It waits for one timeout at most.</summary>
     /// <inheritdoc cref="KeyTurns.RunAsync" path="/param"/>
     internal Task<DynamoResult<T>> InTurnAsync<T>(

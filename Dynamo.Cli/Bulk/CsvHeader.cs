@@ -116,6 +116,8 @@ internal sealed partial record CsvHeader(long Line, string Delimiter, string[] N
 
     private string? WhyNotRecord(CsvRow row)
     {
+        if (row.MayHaveEscapes && (row.HasBadQuote || row.HasEscapedCell || !row.Fills(Names.Length)))
+            return $"a quote is in doubt: {CsvRow.EscapeAdvice}; {CsvRow.NoQuotesAdvice}";
         if (row.HasBadQuote)
         {
             return "a quote is misplaced or not closed: quote the whole cell, and double its quotes; "

@@ -3,7 +3,7 @@ namespace Dynamo.Cli.Bulk;
 /// <summary>The first rows of a CSV file, which must reveal the delimiter if the file has no header.</summary>
 /// <param name="IsCut">The file may go on after the text, so its last row may be incomplete.</param>
 /// <param name="HasQuoting">See <see cref="FileLayout.HasQuoting"/>.</param>
-internal sealed record CsvSample(string Text, bool IsCut, bool HasQuoting)
+internal sealed record CsvSample(string Text, bool IsCut, bool HasQuoting, char? Escape)
 {
     public const int MaxBytes = 256 << 10;
     public const int MaxRows = 20;
@@ -20,7 +20,7 @@ internal sealed record CsvSample(string Text, bool IsCut, bool HasQuoting)
 
     /// <summary>All rows, of which the last may be incomplete.</summary>
     public IEnumerable<CsvRow> Read(string delimiter) =>
-        CsvRow.Read(new StringReader(Text), delimiter, trims: true, HasQuoting);
+        CsvRow.Read(new StringReader(Text), delimiter, trims: true, HasQuoting, Escape);
 
     /// <summary>Whether the row can reveal the delimiter or the header.</summary>
     public bool IsEvidence(CsvRow row) => !row.HasBadQuote && !(IsStrict && row.HasInnerQuote);

@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 
@@ -14,7 +13,7 @@ internal static class ExportFile
         string path, Func<Stream, Task> write, Func<bool>? isComplete = null, Func<bool>? isEmpty = null)
     {
         if (path.Length == 0 || Directory.Exists(path)) throw new UsageException($"'{path}' is not a file name");
-        Func<Stream, Task> fill = FileFormat.IsGzip(path) ? output => CompressAsync(output, write) : write;
+        Func<Stream, Task> fill = Compression.OfPath(path) is { } format ? output => CompressAsync(output, format, write) : write;
         if (path == "-")
         {
             await using var output = StandardOutput.Open();
@@ -89,12 +88,10 @@ internal static class ExportFile
     private static string Beside(string path, string prefix) =>
         Path.Join(Path.GetDirectoryName(path), $"{prefix}-{Path.GetFileName(path)}");
 
-    private static async Task CompressAsync(Stream output, Func<Stream, Task> write)
+    private static async Task CompressAsync(Stream output, Compression format, Func<Stream, Task> write)
     {
-        await using (var gzip = new GZipStream(output, CompressionLevel.Optimal, leaveOpen: true)) await write(gzip);
-        // Without input, GZipStream writes nothing, which gunzip rejects. This is an empty gzip member.
-        if (output is { CanSeek: true, Position: 0 } or DeferredTruncation { Held: [] })
-            await output.WriteAsync(Convert.FromHexString("1f8b08000000000000ff03000000000000000000"));
+        await using (var compressor = format.Compress(output)) await write(compressor);
+        if (output is { CanSeek: true, Position: 0 } or DeferredTruncation { Held: [] }) await output.WriteAsync(format.Empty);
     }
 
     private static FileStream Open(string written, FileMode mode, string path)

@@ -1,4 +1,3 @@
-using Dynamo.Cli.Shared;
 using Dynamo.Client;
 
 namespace Dynamo.Cli.Bulk;
@@ -19,14 +18,15 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
 
     public MissingPartitions Missing { get; } = new(() => dynamo.Ring);
 
-    /// <param name="bucket">Null: all buckets.</param>
-    /// <exception cref="UsageException">An export of all buckets has met a key of a linearizable one.</exception>
+    /// <param name="bucket">Null: all buckets, with a mark on the records of linearizable ones.</param>
     public async Task RunAsync(string? bucket, ReadOnlyMemory<byte> prefix, RecordWriter writer)
     {
         var window = new RequestWindow<(KeyRecord? Record, bool IsLate)>(dynamo.Clock, _concurrency, read =>
         {
             _concurrency = Math.Clamp(_concurrency + (read.IsLate ? -1 : 1), 1, inFlight);
             if (read.Record is not { } record) return;
+            // An export has no bucket options, so only the mark tells an import which buckets must have a single winner.
+            if (bucket is null && dynamo.IsLinearizable(record.Key.Bucket)) record = record with { IsLinearizable = true };
             _expectedBytes = Math.Max(writer.Write(record), _expectedBytes * 15 / 16);
             Exported++;
         });
@@ -34,7 +34,6 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
         {
             foreach (var key in page.Keys)
             {
-                if (bucket is null) RequireOrdinary(key.Bucket);
                 window.MaxCount = _concurrency;
                 await window.AddAsync(TimedReadAsync(key), _expectedBytes);
             }
@@ -51,15 +50,6 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
                 if (await ReadAsync(item) is not null) return true;
         }
         return false;
-    }
-
-    // An export has no bucket options, so its import cannot tell which buckets must have a single winner.
-    private void RequireOrdinary(string bucket)
-    {
-        if (!dynamo.IsLinearizable(bucket)) return;
-        throw new UsageException(
-            $"bucket {bucket} is linearizable, and an import would make it an ordinary one: "
-            + "export each bucket with --bucket, or copy all with 'dynamo admin backup' and 'restore'");
     }
 
     private async IAsyncEnumerable<ListPage> PagesAsync(string? bucket, ReadOnlyMemory<byte> prefix)
@@ -88,7 +78,7 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
                 buckets.Add(name);
                 if (buckets.Count > MaxListings) return [null];
             }
-            // A linearizable bucket may end the export, which should happen before it has written anything.
+            // A linearizable bucket may stop the import, which should happen before it has stored anything.
             return [.. buckets.OrderByDescending(dynamo.IsLinearizable)];
         }
         catch (DynamoQuorumException)

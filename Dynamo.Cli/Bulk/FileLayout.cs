@@ -27,6 +27,9 @@ internal sealed record FileLayout(params string[] Key)
     /// <summary>False: every quote in a CSV file is text, so no cell has a delimiter or a line end.</summary>
     public bool HasQuoting { get; init; } = true;
 
+    /// <summary>In a CSV file, it makes a quote, a delimiter, a line end or itself text. Null: there is none.</summary>
+    public char? Escape { get; init; }
+
     /// <summary>The names of the columns of a CSV file without a header. None: the file has a header.</summary>
     public string[] Columns { get; init; } = [];
 

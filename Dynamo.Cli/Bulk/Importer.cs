@@ -15,6 +15,9 @@ internal sealed class Importer(Func<KeyRecord, Action, Task<bool>> store, int in
     /// <summary>How long a record is retried during an overload or outage.</summary>
     public TimeSpan RetryFor { get; init; }
 
+    /// <summary>Sees each record before it is stored, and may throw to stop the import.</summary>
+    public Func<KeyRecord, ValueTask>? Admit { get; init; }
+
     public long Imported { get; private set; }
 
     public long Expired { get; private set; }
@@ -39,9 +42,10 @@ internal sealed class Importer(Func<KeyRecord, Action, Task<bool>> store, int in
                 new FailedException($"stopped at {write.Row.Place}; it is safe to import again: {error.Message}"),
         };
         var last = default(Place);
-        var writes = rows.Select(row =>
+        var writes = rows.Select(async (Row row, CancellationToken _) =>
         {
             if (Failed >= maxErrors) throw new InvalidDataException($"{Failed} records failed (--max-errors)");
+            if (row.Record is { } record && Admit is { } admit) await admit(record);
             last = row.Place;
             return new RowWrite(row);
         });

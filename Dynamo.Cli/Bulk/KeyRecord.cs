@@ -7,6 +7,9 @@ namespace Dynamo.Cli.Bulk;
 /// <param name="Values">At least one.</param>
 internal sealed record KeyRecord(DynamoKey Key, IReadOnlyList<RecordValue> Values)
 {
+    /// <summary>An export of all buckets has read the record from a linearizable one.</summary>
+    public bool IsLinearizable { get; init; }
+
     /// <returns>Null: the key holds only an unset register, which no update could restore.</returns>
     public static KeyRecord? Of(DynamoKey key, GetResult got, DateTimeOffset now)
     {
@@ -45,9 +48,10 @@ internal static class Fields
     public const string Expires = "expires";
     public const string Siblings = "siblings";
     public const string OtherSiblings = "otherSiblings";
+    public const string Linearizable = "linearizable";
 
     public static readonly string[] OfValue = [Value, Type, ContentType, ContentEncoding, Expires];
-    public static readonly string[] OfRecord = [Bucket, Key, Sort, .. OfValue, Siblings];
+    public static readonly string[] OfRecord = [Bucket, Key, Sort, .. OfValue, Siblings, Linearizable];
 
     /// <summary>The CSV header of an export without items.</summary>
     public static readonly string[] PlainColumns = [Bucket, Key, .. OfValue, Siblings];

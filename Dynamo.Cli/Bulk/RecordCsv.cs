@@ -50,7 +50,7 @@ internal static partial class RecordCsv
         var siblings = array is null ? [] : JsonValues.Parse(array, RecordJson.ReadSiblings);
         var key = new DynamoKey(Bytes(Fields.Key), Text(Fields.Bucket) ?? StorageKey.DefaultBucket);
         if (hasSortColumn && Bytes(Fields.Sort) is [_, ..] sort) key = key with { Sort = new DynamoSortKey(sort) };
-        return new KeyRecord(key, [first, .. siblings]);
+        return new KeyRecord(key, [first, .. siblings]) { IsLinearizable = RecordJson.IsMarked(Text(Fields.Linearizable)) };
 
         string? Text(string column) => Bytes(column) is [_, ..] bytes ? Encoding.UTF8.GetString(bytes) : null;
 

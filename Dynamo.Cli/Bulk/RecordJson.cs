@@ -30,6 +30,7 @@ internal static class RecordJson
             json.WritePropertyName(Fields.Siblings);
             WriteSiblings(json, record);
         }
+        if (record.IsLinearizable) json.WriteBoolean(Fields.Linearizable, true);
         json.WriteEndObject();
     }
 
@@ -40,7 +41,14 @@ internal static class RecordJson
         var siblings = json.Optional(Fields.Siblings) is { } array ? ReadSiblings(array) : [];
         var key = new DynamoKey(json.Required(Fields.Key).Bytes("the key"), bucket);
         if (json.Optional(Fields.Sort) is { } sort) key = key with { Sort = new(sort.Bytes("the sort key")) };
-        return new KeyRecord(key, [first, .. siblings]);
+        return new KeyRecord(key, [first, .. siblings]) { IsLinearizable = IsMarked(json.Optional(Fields.Linearizable)?.GetRawText()) };
+    }
+
+    /// <param name="mark">The field linearizable. A spreadsheet saves true as TRUE.</param>
+    public static bool IsMarked(string? mark)
+    {
+        if (mark is null) return false;
+        return bool.TryParse(mark, out var isSet) ? isSet : throw new BadRecordException($"{Fields.Linearizable} must be true or false");
     }
 
     public static void WriteSiblings(Utf8JsonWriter json, KeyRecord record)

@@ -60,6 +60,7 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
             return Bounded(ReadCsv(), advice);
         }
         if (layout.Columns is not []) throw new InvalidDataException("--columns applies to CSV, but this is JSON");
+        if (layout.Escape is not null) throw new InvalidDataException("--escape applies to CSV, but this is JSON");
         const string notClosed = "is a quote or bracket not closed?";
         if (layout.Array is not null && start is []) throw new InvalidDataException("the file is empty, so it has no array");
         if (layout.Array is { } path) return Bounded(ReadJson(new RecordsInField(path), allowsManyRoots: true), notClosed);
@@ -169,14 +170,14 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
     private IEnumerable<Row> ReadCsv()
     {
         var sample = new CsvSample(
-            input.Head(CsvSample.MaxBytes), IsCut: input.HasAtLeast(CsvSample.MaxBytes), layout.HasQuoting);
+            input.Head(CsvSample.MaxBytes), IsCut: input.HasAtLeast(CsvSample.MaxBytes), layout.HasQuoting, layout.Escape);
         var header = CsvHeader.Find(sample, layout);
         if (header.WhyLikeData(layout) is { } doubt) throw new InvalidDataException(doubt);
         if (header.Warning is { } warning) warn(warning);
         var (isComplete, hasSortColumn) = (header.IsCompleteExport(), header.HasSortColumn());
         if (layout.IsExport && header.Has(Fields.Sort) && !hasSortColumn)
             warn($"the column 'sort' is ignored; if it holds sort keys, rename 'siblings' to '{Fields.OtherSiblings}'");
-        foreach (var row in CsvRow.Read(input.Reader, header.Delimiter, trims: header.IsPadded, layout.HasQuoting))
+        foreach (var row in CsvRow.Read(input.Reader, header.Delimiter, trims: header.IsPadded, layout.HasQuoting, layout.Escape))
         {
             input.BeginRecord();
             if (!row.IsEmpty && row.Line < header.Line) warn($"line {row.Line}: skipped, as the header is on line {header.Line}");

@@ -13,8 +13,9 @@ internal abstract class RecordWriter : IDisposable
     private const int BufferBytes = 64 << 10;
 
     /// <param name="hasSortColumn">CSV only: the file can hold items.</param>
-    public static RecordWriter Create(Stream output, string format, bool hasSortColumn = false) =>
-        format == FileFormat.Csv ? new Csv(output, hasSortColumn) : new JsonLines(output);
+    /// <param name="hasMarkColumn">CSV only: the file can mark records as linearizable.</param>
+    public static RecordWriter Create(Stream output, string format, bool hasSortColumn = false, bool hasMarkColumn = false) =>
+        format == FileFormat.Csv ? new Csv(output, hasSortColumn, hasMarkColumn) : new JsonLines(output);
 
     /// <returns>The approximate size of the record in bytes.</returns>
     public abstract long Write(KeyRecord record);
@@ -48,20 +49,28 @@ internal abstract class RecordWriter : IDisposable
     {
         private readonly CsvWriter _csv;
         private readonly bool _hasSortColumn;
+        private readonly bool _hasMarkColumn;
 
-        public Csv(Stream output, bool hasSortColumn)
+        public Csv(Stream output, bool hasSortColumn, bool hasMarkColumn)
         {
             _hasSortColumn = hasSortColumn;
+            _hasMarkColumn = hasMarkColumn;
             // With a BOM, which Excel needs to recognize UTF-8.
             var text = new StreamWriter(output, Encoding.UTF8, BufferBytes, leaveOpen: true);
             _csv = CsvWriter.Create(text);
-            WriteRow(hasSortColumn ? Fields.ItemColumns : Fields.PlainColumns);
+            var columns = hasSortColumn ? Fields.ItemColumns : Fields.PlainColumns;
+            WriteRow(hasMarkColumn ? [.. columns, Fields.Linearizable] : columns);
         }
 
-        public override long Write(KeyRecord record) => _hasSortColumn || record.Key.Sort is null
-            ? WriteRow(RecordCsv.Write(record, _hasSortColumn))
-            : throw new FailedException(
-                $"the item {record.Key} is newer than the header, which has no sort column: export again");
+        public override long Write(KeyRecord record)
+        {
+            if (record.Key.Sort is not null && !_hasSortColumn)
+                throw new FailedException($"the item {record.Key} is newer than the header, which has no sort column: export again");
+            if (record.IsLinearizable && !_hasMarkColumn)
+                throw new FailedException($"bucket {record.Key.Bucket} has become linearizable since the header was written: export again");
+            var cells = RecordCsv.Write(record, _hasSortColumn);
+            return WriteRow(_hasMarkColumn ? [.. cells, record.IsLinearizable ? "true" : ""] : cells);
+        }
 
         public override void Dispose() => _csv.Dispose();
 

@@ -15,7 +15,7 @@ internal static class ExportCommand
     {
         var file = new Argument<string>("file")
         {
-            Description = "The file to write, compressed if it ends in .gz; '-' is standard output.",
+            Description = "The file to write, compressed if it ends in .gz or .zst; '-' is standard output.",
             DefaultValueFactory = _ => "-",
         };
         var bucket = new Option<string?>("--bucket") { Description = "Only this bucket. Default: all." };
@@ -38,7 +38,8 @@ internal static class ExportCommand
                 var start = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
                 // A CSV header depends on the rows below it, and a pipe cannot be rewritten.
                 var hasSortColumn = format == FileFormat.Csv && await exporter.FindsItemAsync(parsed.GetValue(bucket), start);
-                using var writer = RecordWriter.Create(output, format, hasSortColumn);
+                var hasMarkColumn = parsed.GetValue(bucket) is null && dynamo.HasLinearizableBuckets;
+                using var writer = RecordWriter.Create(output, format, hasSortColumn, hasMarkColumn);
                 await exporter.RunAsync(parsed.GetValue(bucket), start, writer);
             }, isComplete: () => exporter.Missing.IsEmpty, isEmpty: () => exporter.Exported == 0);
             if (kept is not null)

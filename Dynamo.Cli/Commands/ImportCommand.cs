@@ -16,7 +16,7 @@ internal sealed class ImportCommand
 {
     private readonly Argument<string[]> _files = new("files")
     {
-        Description = "Files, plain or gzip, or folders of them. '-' or none: standard input.",
+        Description = "Files, plain, gzip or Zstandard, or folders of them. '-' or none: standard input.",
     };
 
     private readonly Option<string[]> _key = new("--key")
@@ -45,6 +45,9 @@ internal sealed class ImportCommand
 
     private readonly Option<bool> _noQuotes =
         CommandLine.Flag("--no-quotes", "The CSV file uses no quoting, so a quote at the start of a cell is text too.");
+
+    private readonly Option<string?> _escape = Text(
+        "--escape", @"The character that makes a quote, delimiter or line end in a CSV file text, such as '\' for cqlsh.");
 
     private readonly Option<int?> _headerLine =
         CommandLine.Number("--header-line", "The line of the CSV header. Default: detected.");
@@ -80,8 +83,8 @@ internal sealed class ImportCommand
         var command = new Command("import", description) { _files };
         Option[] options =
         [
-            _key, _keySeparator, .. _sort.All, _value, _array, _bucket, _delimiter, _noQuotes, _headerLine, _columns,
-            _encoding, _ttl, _maxErrors, _lastWins, _w,
+            _key, _keySeparator, .. _sort.All, _value, _array, _bucket, _delimiter, _noQuotes, _escape, _headerLine,
+            _columns, _encoding, _ttl, _maxErrors, _lastWins, _w,
         ];
         foreach (var option in options) command.Options.Add(option);
         _bulk.AddTo(command).SetAction(RunAsync);
@@ -106,6 +109,7 @@ internal sealed class ImportCommand
         {
             Clock = dynamo.Clock,
             RetryFor = _bulk.Timeout(parsed),
+            Admit = new LinearizableCheck(dynamo, settings).RequireAsync,
         };
         try
         {
@@ -142,6 +146,7 @@ internal sealed class ImportCommand
         Array = parsed.GetValue(_array),
         Delimiter = parsed.GetValue(_delimiter) switch { "tab" or @"\t" => "\t", var other => other },
         HasQuoting = !parsed.GetValue(_noQuotes),
+        Escape = parsed.GetValue(_escape) is [var escape] ? escape : null,
         HeaderLine = parsed.GetValue(_headerLine),
         Columns = parsed.GetValue(_columns)?.Split(',', StringSplitOptions.TrimEntries) ?? [],
     };
@@ -158,9 +163,15 @@ internal sealed class ImportCommand
         if (Layout(parsed) is { Sort: not [], IsExport: true }) return "--sort requires --key";
         if (Layout(parsed).Delimiter is not (null or [not ('"' or '\r' or '\n')]))
             return "--delimiter must be tab or one character, and not a quote or line end";
+        if (parsed.GetValue(_escape) is { } escape && !IsEscape(escape, Layout(parsed).Delimiter))
+            return @"--escape must be one sign such as '\', and not a quote or a delimiter";
         if (parsed.GetValue(_maxErrors) is < 1 and var max) return $"--max-errors must be at least 1 (got {max})";
         return parsed.GetValue(_bucket) is { } bucket ? StorageKey.WhyNotBucket(bucket) : null;
     }
+
+    private static bool IsEscape(string text, string? delimiter) =>
+        text is [> ' ' and <= '~' and not '"' and var sign] && !char.IsAsciiLetterOrDigit(sign)
+        && text != delimiter && !CsvSample.Delimiters.Contains(text);
 
     private static Task CheckStartAsync(Stream source, TextInput input, FileLayout layout)
     {

@@ -1,10 +1,10 @@
-using System.IO.Compression;
 using System.Text;
+using Dynamo.Cli.Bulk;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Cli.Input;
 
-/// <summary>A text file or pipe, plain or gzip. Its reads throw <see cref="DecoderFallbackException"/> for invalid text.</summary>
+/// <summary>A text file or pipe, plain or compressed. Its reads throw <see cref="DecoderFallbackException"/> for invalid text.</summary>
 internal sealed class TextInput : IDisposable
 {
     private readonly PeekStream _raw;
@@ -17,7 +17,8 @@ internal sealed class TextInput : IDisposable
     {
         _length = source.CanSeek ? source.Length : 0;
         _raw = new PeekStream(source);
-        _plain = _raw.Peek(2) is [0x1F, 0x8B] ? new PeekStream(new GZipStream(_raw, CompressionMode.Decompress)) : _raw;
+        _plain = Compression.OfContent(_raw.Peek(Compression.MagicBytes)) is { } format
+            ? new PeekStream(format.Decompress(_raw)) : _raw;
         Encoding = StrictText.EncodingOf(_plain.Peek(4), named);
         if (_plain.Peek(4).StartsWith(Encoding.Preamble)) _plain.ReadExactly(new byte[Encoding.Preamble.Length]);
         Reader = new StreamReader(_plain, Encoding, detectEncodingFromByteOrderMarks: false, 64 << 10);

@@ -101,15 +101,46 @@ public sealed class ExportFormatTests
         Assert.EndsWith("export again", Assert.Throws<FailedException>(() => writer.Write(item)).Message);
     }
 
-    [Fact]
-    public async Task An_empty_export_is_valid_gzip()
+    [Theory]
+    [InlineData(".gz", "1F8B", "")]
+    [InlineData(".gz", "1F8B", "one line")]
+    [InlineData(".zst", "28B52FFD", "")]
+    [InlineData(".ZST", "28B52FFD", "one line")]
+    public async Task An_export_is_compressed_as_its_extension_says_also_if_it_is_empty(string extension, string magic, string text)
     {
-        var path = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():n}.gz");
-        await ExportFile.WriteAsync(path, _ => Task.CompletedTask);
+        var file = await CompressedAsync(extension, text);
+
+        Assert.StartsWith(magic, Convert.ToHexString(file), StringComparison.Ordinal);
+        Assert.Equal(text, TextOf(file));
+        Assert.Equal(FileFormat.Csv, FileFormat.Of($"all.csv{extension}"));
+    }
+
+    [Fact]
+    public async Task A_Zstandard_file_is_read_whole_or_refused()
+    {
+        var text = string.Join('\n', Enumerable.Range(0, 100));
+        var file = await CompressedAsync(".zst", text);
+
+        Assert.Equal(text + text, TextOf([.. file, .. file]));
+        for (var length = Compression.MagicBytes; length < file.Length; length++)
+            Assert.Throws<InvalidDataException>(() => TextOf(file[..length]));
+        file[file.Length / 2] ^= 1;
+        Assert.Throws<InvalidDataException>(() => TextOf(file));
+    }
+
+    private static async Task<byte[]> CompressedAsync(string extension, string text)
+    {
+        var path = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():n}{extension}");
+        await ExportFile.WriteAsync(path, output => output.WriteAsync(Encoding.UTF8.GetBytes(text)).AsTask());
         var file = await File.ReadAllBytesAsync(path);
         File.Delete(path);
+        return file;
+    }
+
+    private static string TextOf(byte[] file)
+    {
         using var input = new TextInput(new MemoryStream(file));
-        Assert.Equal((20, null), (file.Length, input.ReadLine()));
+        return input.Reader.ReadToEnd();
     }
 
     [Fact]

@@ -1,6 +1,5 @@
-using System.Text;
 using Dynamo.Cli.Bulk;
-using Dynamo.Cli.Shared;
+using Dynamo.Cli.Input;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Testing;
@@ -11,8 +10,10 @@ public sealed class ExporterTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    [Fact]
-    public async Task The_keys_of_a_linearizable_bucket_are_exported_only_by_its_name()
+    [Theory]
+    [InlineData(FileFormat.JsonLines)]
+    [InlineData(FileFormat.Csv)]
+    public async Task An_export_of_all_buckets_marks_linearizable_records_which_only_such_a_bucket_takes(string format)
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 1);
         var node = cluster.Nodes[0];
@@ -20,22 +21,42 @@ public sealed class ExporterTests
         await admin.SetLinearizableAsync(cluster.AddressOf(node), "names", isLinearizable: true, Timeout);
         var client = await cluster.ConnectAsync();
         await client.OverwriteAsync(new DynamoKey("cart:1", "carts"), new byte[1]);
-        Assert.Equal(1, await ExportAsync(client, bucket: null));
         await client.OverwriteAsync(new DynamoKey("ada", "names"), new byte[1]);
 
-        var refusal = await Assert.ThrowsAsync<UsageException>(() => ExportAsync(client, bucket: null));
+        var records = await ExportAsync(client, bucket: null, format);
 
-        Assert.StartsWith("bucket names is linearizable", refusal.Message, StringComparison.Ordinal);
-        Assert.Equal(1, await ExportAsync(client, "names"));
-        Assert.Equal(1, await ExportAsync(client, bucket: null, prefix: "cart:"));
+        Assert.Equal([("names", true), ("carts", false)], records.Select(record => (record.Key.Bucket, record.IsLinearizable)));
+        Assert.False(Assert.Single(await ExportAsync(client, "names", format)).IsLinearizable);
+        Assert.Equal(2, await ImportAsync(client, records));
+        KeyRecord[] moved = [.. records.Select(record => record with { Key = new(record.Key.Bytes, "copy") })];
+        var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => ImportAsync(client, moved));
+        Assert.Contains("dynamo admin bucket copy --linearizable on", refusal.Message, StringComparison.Ordinal);
+        Assert.Empty(await client.ListAsync("copy").ToListAsync());
+        await admin.SetLinearizableAsync(cluster.AddressOf(node), "copy", isLinearizable: true, Timeout);
+        Assert.Equal(2, await ImportAsync(client, moved));
     }
 
-    private static async Task<long> ExportAsync(DynamoClient client, string? bucket, string prefix = "")
+    private static async Task<KeyRecord[]> ExportAsync(DynamoClient client, string? bucket, string format)
     {
         var retry = new Retry(client.Clock, CancellationToken.None) { Limit = Timeout };
         var exporter = new Exporter(client, new RequestSettings(), retry, inFlight: 1);
-        using var writer = RecordWriter.Create(Stream.Null, FileFormat.JsonLines);
-        await exporter.RunAsync(bucket, Encoding.UTF8.GetBytes(prefix), writer);
-        return exporter.Exported;
+        var file = new MemoryStream();
+        using (var writer = RecordWriter.Create(file, format, hasMarkColumn: client.HasLinearizableBuckets))
+            await exporter.RunAsync(bucket, prefix: default, writer);
+        using var input = new TextInput(new MemoryStream(file.ToArray()));
+        return [.. new RecordReader(input, new FileLayout(), Assert.Fail).Read().Select(row => row.Record!)];
+    }
+
+    private static async Task<long> ImportAsync(DynamoClient client, KeyRecord[] records)
+    {
+        var settings = new RequestSettings(Timeout: Timeout);
+        var importer = new Importer((record, _) => new KeyReplacer(client, settings).ReplaceAsync(record), inFlight: 8, maxErrors: 1)
+        {
+            Admit = new LinearizableCheck(client, settings).RequireAsync,
+            RetryFor = Timeout,
+        };
+        var rows = records.Select((record, index) => new Row(new Place(index + 1), Length: 1, record, Error: null));
+        await importer.RunAsync(rows.ToAsyncEnumerable(), Assert.Fail);
+        return importer.Imported;
     }
 }
