@@ -60,11 +60,14 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
                 RequireSameMode(SourceOptions(backup, source, cluster), found, $"in the bucket {bucket}");
             if (own is not null && own != found) kept.Add(bucket);
         }
+        // A feed and the entries of an index would outlast the drop of a scratch copy.
+        var isCopy = options.Into is not null && options.Into != options.Bucket;
         var optional = new List<BucketPatch>();
         var linearizable = new List<string>();
         foreach (var (source, name, value) in backup.Options.Where(option => isWhole || option.Bucket == options.Bucket))
         {
             var (bucket, option) = (options.Into ?? source, Array.Find(BucketOption.Registers, known => known.Name == name));
+            if (isCopy && option == BucketOption.Feed) continue;
             // An option that was turned off stays off.
             var current = option?.Get(cluster.State, bucket);
             if (option == BucketOption.Linearizable && current is null && value > 0)
@@ -76,9 +79,9 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
         }
         // An index changes no record, so a bucket with data takes it too. One that was changed or dropped stays so.
         foreach (var (source, name, declaration)
-            in (backup.Indexes ?? []).Where(index => isWhole || index.Bucket == options.Bucket))
+            in (backup.Indexes ?? []).Where(index => isWhole || (index.Bucket == options.Bucket && !isCopy)))
         {
-            var (bucket, _, current) = IndexGeneration.Of(cluster.State, options.Into ?? source, name);
+            var (bucket, _, current) = IndexGeneration.Of(cluster.State, source, name);
             if (current.Version == 0) optional.Add(new BucketPatch(bucket).WithIndex(name, declaration));
             else if (current.Value != declaration) kept.Add(bucket);
         }

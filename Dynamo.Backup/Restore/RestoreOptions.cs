@@ -15,7 +15,9 @@ public sealed record RestoreOptions
     /// <summary>Restores only the keys of <see cref="Bucket"/> that begin with these bytes.</summary>
     public ReadOnlyMemory<byte> Prefix { get; init; }
 
-    /// <summary>The bucket that receives the keys of <see cref="Bucket"/>; null: the same bucket.</summary>
+    /// <summary>
+    /// The bucket that receives the keys of <see cref="Bucket"/>, but not its feed or its indexes; null: the same bucket.
+    /// </summary>
     public string? Into { get; init; }
 
     /// <summary>Runs all checks and counts the outcomes, but changes nothing in the cluster.</summary>

@@ -1,6 +1,7 @@
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Restore;
 using Dynamo.Client;
+using Dynamo.Core.Indexes;
 using Dynamo.Tests.Support;
 
 namespace Dynamo.Backup.Tests;
@@ -32,9 +33,27 @@ public sealed class FeedTests
             Assert.Equal(["off", "used"], report.OptionsKept);
         }
         await site.RestoreAsync(lost, new RestoreOptions { Bucket = "shop", Into = "copy" });
-        Assert.Equal([("copy", Day), ("empty", Day), ("shop", Day)], await FeedsAsync(site));
+        Assert.Equal([("empty", Day), ("shop", Day)], await FeedsAsync(site));
         var pages = await site.Client.WatchAsync(new DynamoWatch("shop") { UntilCaughtUp = true }).ToListAsync();
         Assert.Equal([new DynamoKey("k", "shop")], pages.SelectMany(page => page.Changes).Select(change => change.Key));
+    }
+
+    [Fact]
+    public async Task A_copy_gets_neither_the_feed_nor_the_indexes_of_its_source()
+    {
+        await using var site = await Site.StartAsync();
+        await SetAsync(site, "shop", Day);
+        await site.Admin.DeclareIndexAsync(site.Contact, "shop", "city", new IndexDeclaration("city"), Given.Long);
+        await site.PutAsync("shop", "k", "v");
+        await site.BackUpAsync();
+
+        var report = await site.RestoreAsync(site, new RestoreOptions { Bucket = "shop", Into = "copy" });
+
+        Assert.Equal("v", await site.GetAsync("copy", "k"));
+        Assert.Equal([("shop", Day)], await FeedsAsync(site));
+        var state = (await site.Admin.ClusterAsync(site.Contact, Given.Long)).Directory.State;
+        Assert.Equal("shop", Assert.Single(IndexGeneration.DeclaredIn(state)).Bucket);
+        Assert.Empty(report.OptionsKept);
     }
 
     [Fact]

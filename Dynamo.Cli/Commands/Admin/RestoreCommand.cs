@@ -25,7 +25,7 @@ internal static class RestoreCommand
         var merge = CommandLine.Flag("--merge", "Merge into a non-empty cluster. Keys deleted since the backup may reappear.");
         var bucket = new Option<string?>("--bucket") { Description = "Bring back this bucket's deleted keys. Live keys stay." };
         var prefix = new Option<string?>("--prefix") { Description = "With --bucket: only keys that begin with this text." };
-        var into = new Option<string?>("--into") { Description = "With --bucket: write to this bucket instead." };
+        var into = new Option<string?>("--into") { Description = "With --bucket: write to this bucket instead. It gets no feed or index." };
         var dryRun = CommandLine.Flag("--dry-run", "Check and count, but write nothing.");
         var confirm = new Confirmation();
         var command = new Command("restore", "Restores a backup into a running cluster of any size.")

@@ -42,7 +42,7 @@ internal sealed class IndexOperator(SimCluster cluster, Workload workload, Rando
         }
     }
 
-    /// <summary>Call once the replicas have converged. The restored copy gets its index from the backup.</summary>
+    /// <summary>Call once the replicas have converged. The index of a copy must take the restored records.</summary>
     public async Task CheckAsync(IndexUser user)
     {
         // An order that failed during the faults may have taken effect after the one that followed it.
@@ -53,14 +53,17 @@ internal sealed class IndexOperator(SimCluster cluster, Workload workload, Rando
         await user.CheckAsync();
         // A restore refuses a bucket without keys.
         await RepeatAsync(() => _client.OverwriteAsync(new("filler", IndexUser.Bucket), """{"term":"none"}"""u8.ToArray()));
+        await RepeatAsync(() => DeclareAsync(Copy));
         await RepeatAsync(() => RestoreAsync(Copy));
         await user.CheckAsync(Copy);
     }
 
     private Task PauseAsync() => workload.PauseAsync(TimeSpan.FromSeconds(0.5 + (3 * random.NextDouble())));
 
-    private Task DeclareAsync() => _admin.DeclareIndexAsync(
-        Contact, IndexUser.Bucket, IndexUser.Name,
+    private Task DeclareAsync() => DeclareAsync(IndexUser.Bucket);
+
+    private Task DeclareAsync(string bucket) => _admin.DeclareIndexAsync(
+        Contact, bucket, IndexUser.Name,
         new("term")
         {
             IgnoresCase = random.Next(2) == 0,
