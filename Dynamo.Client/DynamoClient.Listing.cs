@@ -106,13 +106,18 @@ public sealed partial class DynamoClient
     private string? EntriesBucket => Datacenter is { } site ? IndexBucket.Of(site) : null;
 
     /// <summary>One page of the keys of all buckets. It may include deleted keys.</summary>
-    internal async Task<ListPage> ListAllPageAsync(ReadOnlyMemory<byte> prefix, string token, RequestSettings settings)
+    internal Task<ListPage> ListAllPageAsync(ReadOnlyMemory<byte> prefix, string token, RequestSettings settings) =>
+        ListPartitionAsync("", prefix, token, settings);
+
+    /// <summary>A page of one request, which ends with its partition. The empty bucket stands for all.</summary>
+    internal async Task<ListPage> ListPartitionAsync(
+        string bucket, ReadOnlyMemory<byte> prefix, string token, RequestSettings settings, int max = KeysPerPage)
     {
-        var scope = ListToken.ScopeOf("", prefix.Span);
+        var scope = ListToken.ScopeOf(bucket, prefix.Span);
         var place = ListToken.PlaceOf(token, scope);
-        var request = new ListRequest(0, place, "", prefix, KeysPerPage, settings, 0) { SpansBuckets = true };
+        var request = new ListRequest(0, place, bucket, prefix, max, settings, 0) { SpansBuckets = bucket == "" };
         var reply = await AskAsync(ResultForm.List, request, settings, default).ConfigureAwait(false);
-        var entries = EntriesBucket;
+        var entries = bucket == "" ? EntriesBucket : null;
         return new ListPage(
             [.. reply.Keys.Where(key => key.Bucket != entries).Select(DynamoKey.Of)], TokenOf(reply.Next, scope));
     }

@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Bulk;
 
@@ -13,6 +14,9 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
 
     // Grows while reads are fast, so that none waits for its timeout behind the others on a slow link.
     private int _concurrency = 1;
+
+    private QuorumSurvey Survey => field ??= new(() => dynamo.Ring, (bucket, token) =>
+        dynamo.ListPartitionAsync(bucket, default, ListToken.Of(new(token, null)), SettingsOfListing(bucket), max: 1));
 
     public long Exported { get; private set; }
 
@@ -87,12 +91,20 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
         }
     }
 
-    private Task<ListPage> ListAsync(string? bucket, ReadOnlyMemory<byte> prefix, string token) =>
-        Missing.PassOverAsync(token, RetryAsync(() => bucket is null
-            ? dynamo.ListAllPageAsync(prefix, token, settings)
-            : dynamo.ListPageAsync(bucket, prefix, token, settings: StrictIn(bucket))));
+    private Task<ListPage> ListAsync(string? bucket, ReadOnlyMemory<byte> prefix, string token)
+    {
+        var name = bucket ?? "";
+        // A page of several partitions would wait for a missing one.
+        var page = RequestAsync(name, ListToken.PlaceOf(token).Token, () => bucket is null || Survey.HasFoundAny
+            ? dynamo.ListPartitionAsync(name, prefix, token, SettingsOfListing(name))
+            : dynamo.ListPageAsync(name, prefix, token, settings: SettingsOfListing(name)));
+        return Missing.PassOverAsync(token, page);
+    }
 
-    private Task<T> RetryAsync<T>(Func<Task<T>> attempt) => retry.RunAsync(attempt, Missing.IsFinal);
+    private Task<T> RequestAsync<T>(string bucket, Token token, Func<Task<T>> attempt) =>
+        Survey.RunAsync(bucket, token, () => retry.RunAsync(attempt, Missing.IsFinal));
+
+    private RequestSettings SettingsOfListing(string bucket) => bucket == "" ? settings : StrictIn(bucket);
 
     // With PR, a read during a change of N needs a majority of the former primaries.
     private RequestSettings StrictIn(string bucket) =>
@@ -106,7 +118,7 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
 
     private async Task<KeyRecord?> ReadAsync(DynamoKey key)
     {
-        var read = RetryAsync(() => dynamo.GetAsync(key, StrictIn(key.Bucket)));
+        var read = RequestAsync(key.Bucket, key.ToStorageKey().Token, () => dynamo.GetAsync(key, StrictIn(key.Bucket)));
         if (!await Missing.TryAsync(key, read) || await read is not { IsFound: true } got) return null;
         return KeyRecord.Of(key, got, DateTimeOffset.UtcNow);
     }
