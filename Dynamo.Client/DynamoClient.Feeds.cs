@@ -130,7 +130,7 @@ public sealed partial class DynamoClient
                 // The next member may respond.
             }
         }
-        throw NoAnswer(_options.Contacts, Timeout);
+        throw known.State.Ring.To.IsNone ? Admin.NodeQuestions.NotFormed(known) : NoAnswer(_options.Contacts, Timeout);
     }
 
     /// <summary>

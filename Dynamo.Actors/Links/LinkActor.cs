@@ -8,6 +8,7 @@ using Dynamo.Actors.Reaper;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
@@ -232,6 +233,8 @@ internal sealed class LinkActor : BackgroundJob
         link?.Channel.NoteInbound(request.Body.Length);
         return PackedMessage.Unpack(request.Body) switch
         {
+            LinkProbe when !Completeness.IsFormed(_node.View.State) =>
+                throw new LinkException($"in {name}, {Joining.Refusal(_node.View.Self)}"),
             LinkProbe when request.To == "" || request.To == name =>
                 new LinkProfile(await _orders.ProfileAsync(needsAll: request.To != "" || link is null)),
             _ when request.To != name => throw new LinkException($"an address of {request.To} now belongs to cluster {name}"),

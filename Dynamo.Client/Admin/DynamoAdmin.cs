@@ -77,7 +77,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     public async Task<Explanation> ExplainAsync(NodeAddress contact, DynamoKey key, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var stored = DynamoClient.Stored(key);
-        var directory = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var directory = await _nodes.FormedDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         var reports = await _nodes.AskAllAsync(directory, member => _nodes.AskAsync<KeyReport>(
             member.Id, member.Address, NodePaths.Replica, new ExplainRequest(stored), timeout, cancellation), cancellation)
             .ConfigureAwait(false);
@@ -96,7 +96,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <exception cref="DynamoUnavailableException">A node did not answer in time.</exception>
     public async Task<Verification> VerifyAsync(NodeAddress contact, TimeSpan timeout, IProgress<int>? progress = null, CancellationToken cancellation = default)
     {
-        var directory = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var directory = await _nodes.FormedDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         var statuses = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
         // A removed node may still be an owner; its data is unknown.
         var silent = directory.State.Ring.Serving.Nodes.Except(statuses.Received.Select(s => s.Node)).ToHashSet();

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Dynamo.Core.Links;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
@@ -85,8 +86,7 @@ internal sealed class NodeQuestions(ActorSystem system)
         }
     }
 
-    public static DynamoUnavailableException NotFormed(ClusterDirectory directory) =>
-        new($"node {directory.Node} has no ring yet: see 'dynamo admin status', and for a new cluster 'dynamo admin init'");
+    public static DynamoUnavailableException NotFormed(ClusterDirectory directory) => new(Joining.Refusal(directory.Node));
 
     public Task<Wire.NodeStatus> StatusAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
         AskRootAsync<Wire.NodeStatus>(node, StatusRequest.Instance, timeout, cancellation);

@@ -1,5 +1,6 @@
 using Dynamo.Core.Calls;
 using Dynamo.Core.Errors;
+using Dynamo.Core.Identity;
 using Dynamo.Protocol;
 
 namespace Dynamo.Client.Proxy;
@@ -54,7 +55,7 @@ internal static class Failures
     {
         CallFailure.Refused => new DynamoUnavailableException(end.Refusal!),
         CallFailure.NobodyKnown => DynamoUnavailableException.NoAnswer(options.Contacts, call.Timeout),
-        CallFailure.NoRing => new DynamoUnavailableException("the cluster has no ring yet"),
+        CallFailure.NoRing => new DynamoUnavailableException(Joining.Refusal(node: null)),
         _ when call.Route.Tried.IsEmpty => new DynamoUnavailableException(
             $"no node could take this request within {call.Timeout.TotalSeconds:0.###}s: it had no effect")
         { IsTimeout = true },

@@ -37,7 +37,7 @@ internal sealed class FeedMembers(
         {
             if (Now < deadline) await PauseAsync(ConnectionPoll).ConfigureAwait(false);
             else if (site.Directory is null) throw NoAnswer(timeout);
-            else throw new DynamoUnavailableException("the cluster has no ring yet");
+            else throw Admin.NodeQuestions.NotFormed(site.Directory);
         }
     }
 

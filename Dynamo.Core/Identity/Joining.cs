@@ -18,6 +18,14 @@ internal sealed record Joining(
     /// <summary>The command that the warning of a copy names.</summary>
     public const string FromCopies = "dynamo admin init --from-copies";
 
+    private const string Cures = "If it has had data, mount its volume. Otherwise correct dynamo.cluster.seeds, or create "
+        + "a new cluster with 'dynamo admin init'";
+
+    /// <summary>The refusal of a request to such a node, with the cures.</summary>
+    /// <param name="node">Null: whichever node the client has reached.</param>
+    public static string Refusal(NodeId? node) =>
+        $"{(node is null ? "the node" : $"node {node}")} {Warning} ('dynamo admin status' says why). {Cures}";
+
     public NodeAddress[] OtherSeeds => [.. Seeds.Where(seed => seed != Address).Distinct()];
 
     /// <summary>Two waiting nodes exchange nothing, because the cluster that both have chosen may yet vanish.</summary>
@@ -46,8 +54,7 @@ internal sealed record Joining(
     /// <summary>The node's status warning, with the cures.</summary>
     public string Explain(string reason) => Copy is not null
         ? $"{Warning}: {reason}. Its store is a copy, so start a cluster that has a node {Self}, or run '{FromCopies}'"
-        : $"{Warning}: {reason}. If it has had data, mount its volume. Otherwise correct dynamo.cluster.seeds, or create "
-            + "a new cluster with 'dynamo admin init'";
+        : $"{Warning}: {reason}. {Cures}";
 
     private bool ListsSelf(ClusterSighting cluster) => cluster.State.Members.GetValueOrDefault(Self)?.Address == Address;
 

@@ -47,6 +47,7 @@ internal sealed class AdminOrders(NodeAccess node)
         Of("clear", "Discards the staged changes", typeof(StagedDocument), ClearAsync),
         Of("drain", "Starts or cancels draining a node", typeof(DrainDocument), DrainAsync) with
         {
+            ServesWaitingNode = true,
             Description = "A draining node rejects new requests and hands off its hints. Poll until it is done.",
             Body = new(typeof(DrainOrder), On, "The node (default: this one), and whether to start or cancel the drain.", IsRequired: false),
         },

@@ -21,7 +21,7 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
     [
         Of("/admin/status", "getStatus",
             "Every member: state, share, keys, hints, background work, warnings; links, recovery points and feeds",
-            typeof(StatusDocument), StatusAsync),
+            typeof(StatusDocument), StatusAsync) with { ServesWaitingNode = true },
         Of("/admin/ring", "getRing", "The current and future owners of each partition", typeof(RingDocument), RingAsync),
         Of("/admin/transfers", "getTransfers", "Partitions in transfer, and what each waits for", typeof(TransfersDocument), TransfersAsync),
         Of("/admin/hints", "getHints", "Pending hints by holder and owner", typeof(HintsDocument), HintsAsync),

@@ -13,6 +13,7 @@ internal sealed class LiveRoutes(ClusterWatch watch, CancellationToken stopping)
     [
         new("GET", "/admin/events", "watchCluster", "admin", "The status, transfers and hints of the cluster, once a second", EventsAsync)
         {
+            ServesWaitingNode = true,
             Description = "Server-sent events, each combining /admin/status, /admin/transfers and /admin/hints. Slow readers skip events.",
             Answers = [new(200, "One event per second, until either side disconnects.", typeof(LiveDocument), MediaTypes.Events)],
         },

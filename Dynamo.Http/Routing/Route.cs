@@ -19,6 +19,9 @@ internal sealed record Route(string Method, string Pattern, string Name, string 
 
     public ImmutableArray<RouteAnswer> Answers { get; init; } = [];
 
+    /// <summary>An admin route that makes sense on a node that waits for a cluster. The others are refused there.</summary>
+    public bool ServesWaitingNode { get; init; }
+
     /// <summary>True when HEAD is served as well.</summary>
     public bool HasHead { get; init; }
 }

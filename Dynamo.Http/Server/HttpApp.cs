@@ -107,7 +107,8 @@ internal static class HttpApp
         app.Use(memory.Guarding);
         app.UsePage();
         app.UseRouting();
-        var routes = RoutesOf(node, settings, budget, app.Lifetime.ApplicationStopping).Concat(MetricsRoutes.All(app));
+        var routes = RoutesOf(node, settings, budget, app.Lifetime.ApplicationStopping).Concat(MetricsRoutes.All(app))
+            .Select(route => WaitingNodeGuard.Guarded(route, node));
         var grants = new GrantGuard(system, settings.Request.Timeout, loggers.CreateLogger<TokenGuard>());
         foreach (var route in routes) Map(app, route, door.Tokens is null ? route.Handler : grants.Guarding(route));
         app.MapOpenApi();

@@ -19,7 +19,6 @@ public sealed class CommandOutcomeTests(ITestOutputHelper output) : IDisposable
 
     private const string RequestTimeout = "10s";
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
-    private static readonly Machine Plain = new() { HasSmallDisk = false, HasOwnClock = false };
 
     private static readonly string[] SetUp =
     [
@@ -31,8 +30,8 @@ public sealed class CommandOutcomeTests(ITestOutputHelper output) : IDisposable
 
     private readonly Cli _dynamo = new();
     private readonly DynamoAdmin _admin = DynamoAdmin.Open();
-    private readonly WiredCluster _east = new(3, $"{Settings}\ndynamo.cluster.name = east", Plain);
-    private readonly WiredCluster _west = new(2, $"{Settings}\ndynamo.cluster.name = west", Plain);
+    private readonly WiredCluster _east = new(3, $"{Settings}\ndynamo.cluster.name = east", Machine.Plain);
+    private readonly WiredCluster _west = new(2, $"{Settings}\ndynamo.cluster.name = west", Machine.Plain);
     private readonly Dictionary<string, string> _placeholders = new() { ["{backups}"] = "backups" };
 
     private WiredNode Healthy => _east.Nodes[0];

@@ -72,6 +72,9 @@ internal sealed class AdminCall(
     /// <inheritdoc cref="FindAsync"/>
     public async Task<ClusterInfo> ClusterAsync() => (await FindAsync()).Cluster;
 
+    /// <inheritdoc cref="FindFormedAsync"/>
+    public async Task<ClusterInfo> FormedClusterAsync() => (await FindFormedAsync()).Cluster;
+
     /// <summary>Asks a contact that answers.</summary>
     /// <exception cref="DynamoUnavailableException">No contact answered, or this one did not answer the question.</exception>
     public async Task<T> AnyAsync<T>(Func<NodeAddress, Task<T>> ask) => await ask((await FindAsync()).Contact);

@@ -11,7 +11,7 @@ internal static class ClearCommand
 
     public static Command Create() => AdminCall.Make(new Command("clear", Description), async call =>
     {
-        var (contact, cluster) = await call.FindAsync();
+        var (contact, cluster) = await call.FindFormedAsync();
         await call.Admin.ClearAsync(contact, call.Timeout, call.Cancellation);
         UnreachedNodes.Warn(await call.Admin.SpreadAsync(contact, call.Timeout, call.Cancellation));
         var staged = Changes.All(cluster);

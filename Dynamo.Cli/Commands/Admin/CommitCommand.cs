@@ -23,7 +23,7 @@ internal static class CommitCommand
         var confirm = new Confirmation("Proceed even if this makes data unavailable, or may lose acknowledged writes.");
         return AdminCall.Make(new Command("commit", Description) { id, wait, whenPossible, confirm.Yes }, async call =>
         {
-            var (found, cluster) = await call.FindAsync();
+            var (found, cluster) = await call.FindFormedAsync();
             var contact = cluster.CommitContact(found);
             var plan = await call.Admin.PlanAsync(contact, call.Timeout, call.Cancellation);
             switch (plan.ObjectionTo(call.Get(id), acceptsShortfall: false, acceptsLoss: false))

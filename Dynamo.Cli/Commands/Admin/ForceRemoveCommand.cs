@@ -14,7 +14,7 @@ internal static class ForceRemoveCommand
         var yes = CommandLine.Flag("--yes", "Remove the node even if it is alive.");
         return AdminCall.Make(new Command("force-remove", "Stages the removal of a node without handoff. Data held only by that node is lost.") { node, yes }, async call =>
         {
-            var (contact, cluster) = await call.FindAsync();
+            var (contact, cluster) = await call.FindFormedAsync();
             var lost = new NodeId(call.Get(node)!);
             if (!cluster.IsUnmet(lost) && !call.Get(yes) && AdminCall.Members(cluster, [lost.Name]) is [var member]
                 && await call.Admin.WhyNotForceRemoveAsync(cluster, member, call.Timeout, call.Cancellation) is { } reason)

@@ -13,7 +13,7 @@ internal static class HintsCommand
     public static Command Create() =>
         AdminCall.Make(new Command("hints", Description), async call =>
         {
-            var held = await HintsDocument.ReadAsync(call.Admin, await call.ClusterAsync(), call.Timeout, call.Cancellation);
+            var held = await HintsDocument.ReadAsync(call.Admin, await call.FormedClusterAsync(), call.Timeout, call.Cancellation);
             if (call.IsJson) JsonLine.PrintDocument(held);
             else PrintTable(held);
             return held.Nodes.All(holder => holder.Answers) ? ExitCodes.Done : ExitCodes.Failed;

@@ -14,7 +14,7 @@ internal static class JoinCommand
         return AdminCall.Make(new Command("join", "Stages the join of running nodes. Join several nodes of a new zone in one plan.") { addresses }, async call =>
         {
             var newcomers = call.Get(addresses)!.Select(CommandLine.Address).ToArray();
-            var (contact, _) = await call.FindAsync();
+            var (contact, _) = await call.FindFormedAsync();
             var nodes = new List<NodeId>();
             foreach (var newcomer in newcomers)
                 nodes.Add(await call.Admin.IntroduceAsync(contact, newcomer, call.GossipTimeout, call.Cancellation));

@@ -19,7 +19,7 @@ internal static class LinkCommands
         return AdminCall.Make(command, async call =>
         {
             var newcomer = CommandLine.Address(call.Get(address)!);
-            var (contact, _) = await call.FindAsync();
+            var (contact, _) = await call.FindFormedAsync();
             var name = await call.Admin.LinkAsync(contact, newcomer, call.GossipTimeout, call.Cancellation);
             call.Steps.Done($"the link to {name}");
             if (!call.IsJson)
@@ -40,7 +40,7 @@ internal static class LinkCommands
             "sync", "Waits until this data centre and another have each other's data so far.") { name, limit, merge };
         return AdminCall.Make(command, async call =>
         {
-            var ((contact, _), peer) = (await call.FindAsync(), call.Get(name)!);
+            var ((contact, _), peer) = (await call.FindFormedAsync(), call.Get(name)!);
             if (call.Get(merge)) await MergeAsync(call, contact, peer);
             await WaitAsync(progress => call.Admin.SyncAsync(contact, peer, Of(call, limit), progress, call.Cancellation));
             return await PrintAsync(call, contact, $"{peer} is in sync");
@@ -54,7 +54,7 @@ internal static class LinkCommands
             "unlink", "Syncs with a data centre, then unlinks it from all. Name this one to retire it.") { name, limit };
         return AdminCall.Make(command, async call =>
         {
-            var ((contact, _), leaving) = (await call.FindAsync(), call.Get(name)!);
+            var ((contact, _), leaving) = (await call.FindFormedAsync(), call.Get(name)!);
             var here = await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation);
             if (leaving != here.Name && here.Links.Count > 1 && here.Links.Any(link => link.Name == leaving))
             {
@@ -74,7 +74,7 @@ internal static class LinkCommands
         var command = new Command("force-unlink", "Gives up a lost data centre and its unsent writes.") { name, confirm.Yes };
         return AdminCall.Make(command, async call =>
         {
-            var ((contact, _), lost) = (await call.FindAsync(), call.Get(name)!);
+            var ((contact, _), lost) = (await call.FindFormedAsync(), call.Get(name)!);
             var here = await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation);
             var link = here.Links.FirstOrDefault(l => l.Name == lost);
             var alive = here.Links.FirstOrDefault(l => l.Failure is null && (l == link || lost == here.Name));

@@ -22,7 +22,7 @@ internal static class OldRecordsCommand
         {
             name, restore, discard, yes, bucket,
         };
-        return AdminCall.Make(command, call =>
+        return AdminCall.Make(command, async call =>
         {
             Func<MemberInfo, Task> run = (call.Get(restore), call.Get(discard), call.Get(yes)) switch
             {
@@ -33,7 +33,8 @@ internal static class OldRecordsCommand
                 (_, true, true) => Changing("discarded", call.Admin.ForceDiscardOldRecordsAsync),
                 _ => node => CountAsync(call, node, call.Get(bucket)),
             };
-            return StoreCommands.EachAsync(call, [call.Get(name)!], run);
+            await call.FindFormedAsync();
+            return await StoreCommands.EachAsync(call, [call.Get(name)!], run);
 
             Func<MemberInfo, Task> Changing(
                 string verb, Func<MemberInfo, string?, TimeSpan, CancellationToken, Task<long>> change) =>

@@ -17,7 +17,7 @@ internal static class PlanCommand
         var owners = CommandLine.Flag("--owners", "Show current and future owners of each partition whose owners change. JSON always includes them.");
         return AdminCall.Make(new Command("plan", "Previews the staged changes: ring shares, data to move, risks and estimated time.") { owners }, async call =>
         {
-            var (contact, cluster) = await call.FindAsync();
+            var (contact, cluster) = await call.FindFormedAsync();
             var plan = await call.Admin.PlanAsync(contact, call.Timeout, call.Cancellation);
             if (call.IsJson) PrintJson(cluster, plan);
             else

@@ -15,7 +15,7 @@ internal static class ReplaceCommand
         var successor = new Argument<string>("new") { Description = "The name or host:port of a running node that has not joined." };
         return AdminCall.Make(new Command("replace", "Stages a replacement: a new node takes over exactly the partitions of another one.") { old, successor }, async call =>
         {
-            var (contact, cluster) = await call.FindAsync();
+            var (contact, cluster) = await call.FindFormedAsync();
             var goes = AdminCall.Members(cluster, [call.Get(old)!])[0].Id;
             var comes = await SuccessorAsync(call, contact, cluster, call.Get(successor)!);
             await call.Admin.ReplaceAsync(contact, goes, comes, call.Timeout, call.Cancellation);

@@ -15,7 +15,7 @@ internal static class RingCommand
         var node = new Argument<string?>("node") { Description = "Only the partitions of this node.", Arity = ArgumentArity.ZeroOrOne };
         return AdminCall.Make(new Command("ring", "Shows the current and future owners of each partition, and which are at risk.") { node }, async call =>
         {
-            var cluster = await call.ClusterAsync();
+            var cluster = await call.FormedClusterAsync();
             var only = call.Get(node) is { } name ? AdminCall.Members(cluster, [name])[0].Id : (NodeId?)null;
             var shown = Enumerable.Range(0, cluster.Ring.PartitionCount).Where(p => only is not { } id || cluster.Ring.IsOwner(id, p)).ToArray();
             var risks = cluster.Risks.ToDictionary(r => r.Partition);

@@ -8,7 +8,7 @@ internal static class SplitCommand
     public static Command Create() => AdminCall.Make(
         new Command("split", "Stages a doubling of the partition count, which moves no record."), async call =>
         {
-            var (contact, _) = await call.FindAsync();
+            var (contact, _) = await call.FindFormedAsync();
             await call.Admin.SplitAsync(contact, call.Timeout, call.Cancellation);
             return await Changes.SayAsync(call, contact);
         });

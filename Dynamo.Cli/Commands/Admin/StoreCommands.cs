@@ -58,7 +58,7 @@ internal static partial class StoreCommands
         new Command("accept-losses", "Clears lost partitions, which block backups, and a possible loss. Restore first."),
         async call =>
         {
-            var wasPossible = PossibleLoss.Stands((await call.ClusterAsync()).Directory.State);
+            var wasPossible = PossibleLoss.Stands((await call.FormedClusterAsync()).Directory.State);
             return await EachAsync(call, [], async node =>
             {
                 var count = await call.Admin.AcceptLossesAsync(node, call.Timeout, call.Cancellation);
@@ -74,7 +74,7 @@ internal static partial class StoreCommands
         new Command("buckets", "Shows the keys and bytes of each bucket: the sums over all replicas, divided by n."),
         async call =>
         {
-            var cluster = await call.ClusterAsync();
+            var cluster = await call.FormedClusterAsync();
             var sizes = await call.Admin.AllBucketSizesAsync(cluster, call.Timeout, call.Cancellation);
             var table = Tables.New(
                 ("bucket", false), ("n", true), ("keys", true), ("bytes", true), ("conflicts", false));

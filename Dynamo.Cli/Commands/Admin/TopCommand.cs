@@ -22,7 +22,7 @@ internal static class TopCommand
             if (rows is < 1 or > TopLists.MaxRows)
                 throw new UsageException($"--limit must be between 1 and {TopLists.MaxRows} (got {rows})");
             var top =
-                await TopDocument.ReadAsync(call.Admin, await call.ClusterAsync(), rows, call.Timeout, call.Cancellation);
+                await TopDocument.ReadAsync(call.Admin, await call.FormedClusterAsync(), rows, call.Timeout, call.Cancellation);
             if (call.IsJson) JsonLine.PrintDocument(top);
             else Print(top);
             return ExitCodes.Done;

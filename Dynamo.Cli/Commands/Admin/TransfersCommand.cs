@@ -32,7 +32,7 @@ internal static class TransfersCommand
             {
                 for (; ; await Task.Delay(SampleInterval, call.Cancellation))
                 {
-                    var (contact, cluster) = await call.FindAsync();
+                    var (contact, cluster) = await call.FindFormedAsync();
                     var nodes = await call.Admin.TransfersAsync(contact, call.Timeout, call.Cancellation);
                     var toGo = forecast.Add(nodes, clock.Elapsed);
                     if (forecast.NeedsSample) continue;
@@ -44,8 +44,7 @@ internal static class TransfersCommand
 
     private static async Task<int> WaitAsync(AdminCall call)
     {
-        var (_, first) = await call.FindAsync();
-        if (first.Ring.PartitionCount == 0) throw new FailedException($"node {first.Node} has no ring yet");
+        var (_, first) = await call.FindFormedAsync();
         var wait = new PlanWait(call, now => PlanFates.OfCurrent(first.Directory.State, now), Cleared);
         var (ring, nodes) = await wait.RunAsync(first);
         if (call.IsJson) PrintJson(ring, nodes, toGo: null);

@@ -100,6 +100,9 @@ internal sealed class WiredCluster : IDisposable
 /// <summary>What each node of a <see cref="WiredCluster"/> runs on.</summary>
 internal sealed record Machine
 {
+    /// <summary>A machine with the test's own disk and clock.</summary>
+    public static Machine Plain { get; } = new() { HasSmallDisk = false, HasOwnClock = false };
+
     /// <summary>The CPUs that the node assumes. Null: the real ones.</summary>
     public int? Cpus { get; init; }
 

@@ -136,7 +136,7 @@ public sealed class RefillTests
 
         var change = cluster.Admin("late").ChangeBucketAsync(cluster.Nodes[0].Address, "b", same => same, TimeSpan.FromSeconds(2));
 
-        Assert.StartsWith("node n1 has no ring yet", Assert.Throws<DynamoUnavailableException>(() => cluster.Finish(change)).Message);
+        Assert.StartsWith("node n1 waits for a cluster", Assert.Throws<DynamoUnavailableException>(() => cluster.Finish(change)).Message);
     });
 
     private static void Run(Action<SimCluster, DynamoClient, DynamoAdmin> test) => OwnThread.Run(() =>
