@@ -27,7 +27,7 @@ internal sealed class Conflicts(ClientClock clock, CancellationToken cancellatio
             var result = await readAndWrite().ConfigureAwait(false);
             if (result.Error is not DynamoConditionException conflict) return result;
             // Drawn anew each time, so that two writers do not meet again and again.
-            var pause = conflict.RetryAfter + (FirstPause * Math.Pow(2, Math.Min(tries, MaxDoublings) * ClientClock.Jitter));
+            var pause = FirstPause * Math.Pow(2, Math.Min(tries, MaxDoublings) * ClientClock.Jitter);
             if (tries >= MaxTries || clock.Now + pause > Deadline) return new(null, GaveUp(conflict, tries));
             await clock.PauseAsync(pause, cancellation).ConfigureAwait(false);
             // The process may have stood still meanwhile.

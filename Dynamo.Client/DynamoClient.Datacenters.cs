@@ -19,8 +19,6 @@ public sealed partial class DynamoClient
     /// <summary>The state of the site in use. Null: its directory has not arrived.</summary>
     internal ClusterState? State => Site?.Directory?.State;
 
-    private FeatureLevel? Level => State?.Level;
-
     private SiteChoice StartFailover()
     {
         CompletionQueue[] sites =

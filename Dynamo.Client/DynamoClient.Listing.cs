@@ -137,9 +137,7 @@ public sealed partial class DynamoClient
             ResultForm.List, new ListRequest(0, place, bucket, prefix, max, asked, 0) { Stale = asked.Stale }, asked, cancellation));
     }
 
-    // A node of 0.14.0 may get the token next, and would refuse one with a scope.
-    private string? TokenOf(ListPlace? next, ulong scope) =>
-        next is { } place ? ListToken.Of(place, Level >= FeatureLevel.V0150 ? scope : null) : null;
+    private static string? TokenOf(ListPlace? next, ulong scope) => next is { } place ? ListToken.Of(place, scope) : null;
 }
 
 /// <summary>One page of a listing.</summary>

@@ -313,7 +313,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         var asked = settings ?? RequestSettings.Default;
         try
         {
-            terms = isDelete ? TermsOfDelete(asked, terms) : TermsOfPut(key, asked, terms);
+            terms = isDelete ? TermsOfDelete(asked, terms) : TermsOfPut(asked, terms);
             var put = new PutRequest(
                 0, Stored(key), context.Token, value, isDelete, NextWriteId(), asked, 0, Terms: terms);
             var content = isDelete || terms?.Operation is not null ? null : ContentOf(asked);

@@ -84,9 +84,6 @@ public sealed class DynamoConditionException(string message, DynamoContext conte
 {
     /// <summary>The context of what the key holds, as far as the coordinator knew.</summary>
     public DynamoContext Context { get; } = context;
-
-    /// <summary>A new read before this time would meet the same refusal.</summary>
-    internal TimeSpan RetryAfter { get; init; }
 }
 
 /// <summary>A key has siblings, and its bucket's resolver refuses to choose.</summary>

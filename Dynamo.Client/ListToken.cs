@@ -8,7 +8,7 @@ namespace Dynamo.Client;
 
 /// <summary>
 /// The page token of a listing: the place where it continues, and its scope, which is a hash of its bucket and prefix.
-/// A token from before feature level 0.15.0 has no scope, and so fits every listing.
+/// A token without a scope fits every listing.
 /// </summary>
 internal static class ListToken
 {

@@ -23,7 +23,7 @@ internal static class Directories
     public static DirectoryUnchanged Unchanged(ClusterView view, bool isDraining) => new(ToAvoid(view, isDraining));
 
     public static ClusterDirectory Of(DynamoSettings settings, ClusterView view, ulong hash) => new(
-        settings.Cluster.Name, view.Self, WithKnownLevel(view.State), hash,
+        settings.Cluster.Name, view.Self, view.State, hash,
         [.. view.Unreachable.Order()], settings.Bucket, settings.Limits.Requests);
 
     public static BucketStates Answer(BucketStatesRequest request, DynamoSettings settings, ClusterState state) => new(
@@ -34,10 +34,6 @@ internal static class Directories
                name, bucket.Entry ?? new(0, settings.Bucket), bucket.Stale, bucket.Feed, state.Links.Scopes.GetValueOrDefault(name),
                state.MoveOf(name)),
     ]);
-
-    // At a lower level, a client of 0.14.0 would send messages that no longer exist.
-    private static ClusterState WithKnownLevel(ClusterState state) =>
-        state.IsFounded ? state.With(new ClusterHeader(NodeProtocol.OldestMixed)) : state;
 
     // An application's directory lacks the stop notices, so it names a node that has given one as unreachable.
     private static ImmutableArray<NodeId> ToAvoid(ClusterView view, bool isDraining)

@@ -129,7 +129,7 @@ internal sealed class PeerAdmission(
             life.On(
                 new LifeEvent.Yielded(),
                 $"node {from.Node} runs an earlier release, and this one needs feature level "
-                + $"{NodeProtocol.OldestMixed.Release()} beside it: first let the level rise on 0.14.0, with all members up "
+                + $"{NodeProtocol.OldestMixed.Release()} beside it: first let the level rise on 0.15.0, with all members up "
                 + "and dynamo.cluster.hold-feature-level off, or stop all nodes and upgrade them together");
             return true;
         }

@@ -36,7 +36,7 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
         foreach (var former in others.Where(member => syncs is null && member != excused).ToArray())
         {
             var held = await node.AskAsync<ScanPage>(
-                node.ActorOf(former, NodePaths.Replica), new ScanRequest(first, last, null, 1 | ScanRequest.WithItems));
+                node.ActorOf(former, NodePaths.Replica), new ScanRequest(first, last, null, 1));
             if (!held.Keys.IsEmpty) throw new LinkException($"node {former} has not finished its handoff");
         }
         foreach (var owner in needed.Except(down).Where(owner => !(syncs?.CompleteBefore(partition, owner) >= start)))

@@ -105,7 +105,7 @@ public sealed class ClusterInfo
     /// <summary>The cluster's name.</summary>
     public string Name => Directory.ClusterName;
 
-    /// <summary>The release whose formats the cluster uses, such as "0.15.0". Older nodes are refused.</summary>
+    /// <summary>The release whose formats the cluster uses, such as "0.16.0". Older nodes are refused.</summary>
     public string FeatureLevel => Directory.State.Level.Release();
 
     /// <summary>The node that was asked.</summary>

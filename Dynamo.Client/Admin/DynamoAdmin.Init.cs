@@ -57,20 +57,12 @@ public sealed partial class DynamoAdmin
                 case InitRefused { Leader: { } leader } when node == contact:
                     node = leader;
                     continue;
-                case null when await ClusterOfAsync(node, cancellation).ConfigureAwait(false) is { } existing: return existing;
             }
             if (_nodes.Now - began >= timeout)
                 throw response is InitRefused last ? new DynamoUnavailableException(last.Reason) : _nodes.NoAnswer([node], timeout);
             node = contact;
             await _nodes.Pause(InitPause, cancellation).ConfigureAwait(false);
         }
-    }
-
-    // A node of 0.14.0 does not know the request.
-    private async Task<InitResult?> ClusterOfAsync(NodeAddress node, CancellationToken cancellation)
-    {
-        var directory = await NodeQuestions.MaybeAsync(() => _nodes.DirectoryAsync(node, InitAttempt, cancellation)).ConfigureAwait(false);
-        return directory is not null && ClusterId.Of(directory.State) is { } id ? new(directory.ClusterName, id, IsNew: false) : null;
     }
 
     // The cluster exists whether or not they come, and a member that is down is no fault of a repeated call.

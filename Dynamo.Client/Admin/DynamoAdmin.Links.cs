@@ -64,9 +64,9 @@ public sealed partial class DynamoAdmin
     /// <returns>A warning for each linked site that treats clients without a grant otherwise than the contact's.</returns>
     internal async Task<IReadOnlyList<string>> CompareDefaultAccessAsync(NodeAddress contact, TimeSpan timeout, CancellationToken stop)
     {
-        var directory = await _nodes.DirectoryAsync(contact, timeout, stop).ConfigureAwait(false);
-        if (directory.State.Header.Level < FeatureLevel.V0150) return [];
-        return (await _nodes.AskLinksAsync<Enforcement>(contact, new EnforcementQuery(), timeout, stop).ConfigureAwait(false)).Warnings;
+        var enforcement = await _nodes.AskLinksAsync<Enforcement>(contact, new EnforcementQuery(), timeout, stop)
+            .ConfigureAwait(false);
+        return enforcement.Warnings;
     }
 
     /// <summary>

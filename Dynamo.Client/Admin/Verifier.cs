@@ -72,7 +72,7 @@ internal sealed class Verifier(
         StorageKey? after = null;
         while (true)
         {
-            var request = new ScanRequest(first, last, after, PageKeys | ScanRequest.WithItems | ScanRequest.WithLiveness);
+            var request = new ScanRequest(first, last, after, PageKeys | ScanRequest.WithLiveness);
             var page = await scan(member, request).ConfigureAwait(false);
             foreach (var (key, digest) in page.Keys) all[key] = digest;
             if (page.IsLast || page.Keys.IsEmpty) return all;

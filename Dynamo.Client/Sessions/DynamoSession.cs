@@ -83,17 +83,11 @@ public sealed class DynamoSession
         bool holdsData;
         lock (_gate) holdsData = _keys[DynamoClient.Stored(key)].HoldsData;
         if (!holdsData) return await DeleteSeenAsync(settings).ConfigureAwait(false);
-        // Below feature level 0.15.0, the delete of a data type fails after an update that it has not read.
-        return await new Conflicts(_clock, cancellation).RunAsync(ReadAndDeleteAsync).ConfigureAwait(false);
+        var got = await GetAsync(key, RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
+        return await DeleteSeenAsync(RequestSettings.Removing(settings, got)).ConfigureAwait(false);
 
         Task<PutResult> DeleteSeenAsync(RequestSettings? asked) =>
             SeenAsync(key, _client.DeleteAsync(key, ContextOf(key), asked, cancellation), isFound: false);
-
-        async Task<PutResult> ReadAndDeleteAsync()
-        {
-            var got = await GetAsync(key, RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
-            return await DeleteSeenAsync(RequestSettings.Removing(settings, got)).ConfigureAwait(false);
-        }
     }
 
     /// <summary>Updates a value of one of the data types; the next get of this session shows it.</summary>

@@ -13,7 +13,6 @@ namespace Dynamo.Core.Identity;
 /// </summary>
 internal static class ClusterId
 {
-    // Nodes compare only the settings that both know, so those of 0.14.0 ignore this one.
     private const string SettingKey = "cluster-id";
 
     /// <returns>Null: the node has no cluster.</returns>
@@ -23,13 +22,13 @@ internal static class ClusterId
     public static long? OfDifference(ClusterState difference)
     {
         var calls = new RollCalls(difference);
-        return calls.Stamp != default || difference.Level >= NodeProtocol.OldestMixed ? calls.Bootstrap : null;
+        return calls.Stamp != default || difference.Level >= FeatureLevel.V0120 ? calls.Bootstrap : null;
     }
 
     /// <summary>The entry among the settings of a syn.</summary>
     public static AgreedSetting ToSetting(long? id) => new(SettingKey, id?.ToString(CultureInfo.InvariantCulture) ?? "");
 
-    /// <returns>Null: the sender has no cluster, or runs 0.14.0.</returns>
+    /// <returns>Null: the sender has no cluster.</returns>
     public static long? OfSyn(ImmutableArray<AgreedSetting> settings)
     {
         var text = settings.FirstOrDefault(setting => setting.Key == SettingKey).Value;

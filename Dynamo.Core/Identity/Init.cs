@@ -38,7 +38,7 @@ internal sealed record Init(Candidate Self, ImmutableArray<Candidate> Others, Im
         if (founders[0] != Self) return new InitStep.Redirect(founders[0].Member.Address);
 
         var level = (FeatureLevel)NodeProtocol.Current - (founders.Any(founder => founder.HoldsLevel) ? 1 : 0);
-        var state = ClusterState.Empty.With(new ClusterHeader(level, FoundingIds.New(NowMs, Self.Store, level)));
+        var state = ClusterState.Empty.With(new ClusterHeader(level, FoundingIds.New(NowMs, Self.Store)));
         state = state with { Entries = GrantChange.AtFounding(state.Entries) };
         foreach (var founder in founders)
             state = UndecidedStores.Name(state.With(founder.Member), founder.Member.Id, founder.Store);
@@ -64,7 +64,7 @@ internal sealed record Init(Candidate Self, ImmutableArray<Candidate> Others, Im
         if ((WhyTaken(new RollCalls(merged).Bootstrap) ?? WhyTwice(present) ?? WhyAbsent(merged, present, acceptsAbsent)) is { } refusal)
             return refusal;
         var foundedMs = Math.Max(NowMs, StoreCopy.LatestFoundingMs(merged) + 1);
-        var state = StoreCopy.WithId(merged, FoundingIds.New(foundedMs, Self.Store, merged.Level));
+        var state = StoreCopy.WithId(merged, FoundingIds.New(foundedMs, Self.Store));
         foreach (var member in present) state = state.With(member.After(merged.Members.GetValueOrDefault(member.Id, member)));
         return new InitStep.Found(FeedRules.RenewAfterRecovery(merged, state));
     }

@@ -13,6 +13,7 @@ internal enum FeatureLevel
     V0120 = 9,
     V0130 = 10,
     V0150 = 11,
+    V0160 = 12,
 }
 
 internal static class FeatureLevels
@@ -30,6 +31,7 @@ internal static class FeatureLevels
         FeatureLevel.V0120 => "0.12.0",
         FeatureLevel.V0130 => "0.13.0",
         FeatureLevel.V0150 => "0.15.0",
+        FeatureLevel.V0160 => "0.16.0",
         _ => $"protocol {(int)level}",
     };
 }

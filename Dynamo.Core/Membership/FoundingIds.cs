@@ -11,10 +11,8 @@ internal static class FoundingIds
     private const long MinWithRandomBits = 1L << 48;
 
     /// <param name="store">The founder's, whose id is random.</param>
-    /// <param name="level">Of the new cluster. Nodes of 0.14.0 take the whole id for a time.</param>
-    public static long New(long foundedMs, StoreId store, FeatureLevel level) => level < FeatureLevel.V0150
-        ? foundedMs
-        : (foundedMs << RandomBits) | (long)(store.Value % (1UL << RandomBits));
+    public static long New(long foundedMs, StoreId store) =>
+        (foundedMs << RandomBits) | (long)(store.Value % (1UL << RandomBits));
 
     /// <returns>Milliseconds since 1970.</returns>
     public static long TimeOf(long id) => id < MinWithRandomBits ? id : id >> RandomBits;

@@ -10,8 +10,8 @@ internal readonly record struct Origin(string Cluster, NodeId Node, long Incarna
 /// <summary>The version of the protocol between nodes. A node announces the highest <see cref="FeatureLevel"/> that it accepts.</summary>
 internal static class NodeProtocol
 {
-    public const int Current = (int)FeatureLevel.V0150;
+    public const int Current = (int)FeatureLevel.V0160;
 
     /// <summary>The lowest level at which the previous release behaves as this one expects.</summary>
-    public const FeatureLevel OldestMixed = FeatureLevel.V0120;
+    public const FeatureLevel OldestMixed = FeatureLevel.V0150;
 }

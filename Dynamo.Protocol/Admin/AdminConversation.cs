@@ -83,7 +83,7 @@ internal sealed record ScanRequest(Token First, Token Last, StorageKey? After, i
     /// <summary>A flag in <see cref="Max"/>: digests also tell living siblings from expired and buried ones.</summary>
     public const int WithLiveness = 1 << 30;
 
-    /// <summary>A flag like <see cref="WithLiveness"/>. Without it, a node of 0.14.0 refuses a page that has items.</summary>
+    /// <summary>A flag without effect, which nodes and commands of 0.15.0 set.</summary>
     public const int WithItems = 1 << 29;
 }
 

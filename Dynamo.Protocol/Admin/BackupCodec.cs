@@ -10,7 +10,7 @@ internal static class BackupCodec
     public static void Write(ByteWriter to, TakeSnapshot m)
     {
         to.Fixed64(m.Id);
-        // Without the flag, a node of 0.14.0 refuses a snapshot that has items.
+        // The format has a flag here, which is always set.
         to.FlaggedCount(m.Partitions, true);
     }
 

@@ -125,10 +125,10 @@ internal sealed record ListRequest(long Id, ListPlace Place, string Bucket, Read
 internal sealed record PutTerms(
     PutCondition Condition = PutCondition.None, long? TtlMs = null, DataOperation? Operation = null, bool IsAgain = false)
 {
-    /// <summary>For an update of a data type, and from feature level 0.15.0 for a put with a conditional context.</summary>
+    /// <summary>For an update of a data type, and for a put with a conditional context.</summary>
     internal ExpiryRule Expiry { get; init; }
 
-    /// <summary>The delete is a <see cref="DataRemoval"/>. Needs feature level 0.15.0.</summary>
+    /// <summary>The delete is a <see cref="DataRemoval"/>.</summary>
     internal bool RemovesData { get; init; }
 
     /// <summary>An update of a data type that names no TTL extends the expiry without asking for it.</summary>

@@ -10,7 +10,7 @@ namespace Dynamo.Protocol;
 /// <summary>Encodes <see cref="ClientReplies"/>. Optional parts have their own kinds, which only clients that ask for them get.</summary>
 internal static class ReplyCodec
 {
-    private const byte Got = 1, Done = 2, Failed = 3, GotPart = 4, GotData = 5, DoneOnTerms = 6, FailedCondition = 7, Listed = 8;
+    private const byte Got = 1, Done = 2, GotPart = 4, GotData = 5, DoneOnTerms = 6, Listed = 8;
     private const byte FailedWithCode = 10, Queried = 12;
 
     // Prefix of a get's reply.
@@ -119,7 +119,7 @@ internal static class ReplyCodec
             case Queried:
                 var items = from.List(2, static (ref item) => new QueriedItem(item.Bytes(), item.Nullable(ReadGot)));
                 return new QueryReply(id, items, from.Bytes(), from.Int());
-            case Failed or FailedCondition or FailedWithCode: return ReadFailure(ref from, kind, id);
+            case FailedWithCode: return ReadFailure(ref from, id);
             default:
                 throw new MalformedBytesException($"unknown reply kind {kind}");
         }
@@ -163,13 +163,12 @@ internal static class ReplyCodec
         to.Text(bad.Code);
     }
 
-    private static RequestFailed ReadFailure(ref ByteReader from, byte kind, long id)
+    private static RequestFailed ReadFailure(ref ByteReader from, long id)
     {
         var failed = new RequestFailed(id, ReadKind(ref from), from.Text(), from.Int(), from.Int());
-        if (kind != Failed) failed = failed with { Context = from.Bytes() };
-        // A node of 0.14.0 sends no code for a failed adoption.
-        return kind != FailedWithCode ? failed : failed with
+        return failed with
         {
+            Context = from.Bytes(),
             IsBeforeWrite = from.Bool(),
             Violation = from.Bool() ? new(failed.Reason, OrNull(from.Text()), OrNull(from.Text()), from.Text()) : null,
         };

@@ -26,7 +26,7 @@ internal static class RequestCodec
     // A prefix, after that of a trace.
     private const byte RequiresLinearizable = 14;
 
-    // A flag in the kind, without which a node of 0.14.0 sends no error codes. The two bits below it hold StaleReads.
+    // A flag in the kind, which is always set. The two bits below it hold StaleReads.
     private const byte WantsCodes = 0x80;
     private const int StaleShift = 5, KindMask = (1 << StaleShift) - 1;
 
@@ -36,7 +36,7 @@ internal static class RequestCodec
     // Likewise in the TTL field: content headers precede the context, inside its length.
     private const long HasContent = 1L << 61;
 
-    // Likewise in the TTL field, from feature level 0.15.0 on.
+    // Likewise in the TTL field.
     private const long ExtendExpiry = 1L << 60, RemovesData = 1L << 59;
     private const long TtlFlags = KeepExpiry | HasContent | ExtendExpiry | RemovesData;
 

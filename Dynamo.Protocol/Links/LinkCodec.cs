@@ -10,7 +10,7 @@ namespace Dynamo.Protocol;
 
 internal static class LinkCodec
 {
-    // A site of 0.14.0 refuses to write items unless its peers say this.
+    // The format has this flag, which is always set.
     private const bool TakesItems = true;
 
     // Sums of a few such times do not overflow.

@@ -11,7 +11,7 @@ namespace Dynamo.Cluster.Tests;
 public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
-    private static readonly string OldLevel = FeatureLevel.V0130.Release();
+    private static readonly string OldLevel = FeatureLevel.V0150.Release();
     private static readonly string NewLevel = ((FeatureLevel)NodeProtocol.Current).Release();
     private readonly Cli _dynamo = new();
 

@@ -11,7 +11,7 @@ function equal<T>(actual: T, expected: NoInfer<T>) {
 }
 
 const baseUrl = process.argv[2];
-const Accept = "application/vnd.dynamo.key+json, application/json;q=0.9";
+const Accept = "application/vnd.dynamo.key+json";
 const api = createClient<paths>({ baseUrl, headers: { Authorization: "Bearer secret", Accept } });
 const path = { bucket: "shop", key: "cart/1" };
 const query = { overwrite: true, ttl: "1h" };

@@ -59,10 +59,10 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
     public void A_node_below_the_feature_level_is_told_to_stop()
     {
         var gossiper = Start();
-        gossiper.Tell(Syn(Given.Origin(Given.N2, protocol: (int)FeatureLevel.V0130)), _peer);
+        gossiper.Tell(Syn(Given.Origin(Given.N2, protocol: (int)FeatureLevel.V0150)), _peer);
         var refused = _peer.ExpectMsg<GossipRefused>(Given.Long);
         Assert.Equal(Refusal.Gone, refused.Kind);
-        Assert.Contains("node n2 supports only feature level 0.13.0", refused.Reason, StringComparison.Ordinal);
+        Assert.Contains("node n2 supports only feature level 0.15.0", refused.Reason, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -142,8 +142,7 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
         {
             Headers =
             {
-                // Nodes of 0.14.0 know the wrapper as application/json.
-                Accept = { new("application/vnd.dynamo.key+json"), new("application/json", 0.9) },
+                Accept = { new("application/vnd.dynamo.key+json") },
                 Authorization = Token is null ? null : new("Bearer", Token),
             },
         };

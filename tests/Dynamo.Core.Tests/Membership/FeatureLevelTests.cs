@@ -14,7 +14,7 @@ public sealed class FeatureLevelTests
     private static readonly NodeId A = new("a"), B = new("b"), C = new("c");
     private static readonly ClusterState Alone = ClusterState.Empty.With(Of(A));
     private static readonly ClusterState Upgraded = Found(Alone.With(Of(B))) with { Header = default };
-    private static readonly ClusterState Previous = Upgraded.With(new ClusterHeader(V0130));
+    private static readonly ClusterState Previous = Upgraded.With(new ClusterHeader(V0150));
     private readonly LevelVotes _votes = new(isHeld: false);
 
     [Fact]
@@ -24,20 +24,20 @@ public sealed class FeatureLevelTests
         state = state with { Members = state.Members.SetItem(C, state.Members[C] with { Status = MemberStatus.Up }) };
         FeatureLevel? LevelWithout(NodeId down) => votes.Count(new ClusterView(A, state, [down])).Level;
 
-        votes.Heard(Vote(V0150) with { Incarnation = 2 }, state);
+        votes.Heard(Vote(V0160) with { Incarnation = 2 }, state);
         Assert.Null(LevelWithout(C));
-        votes.Heard(Vote(V0150) with { Node = C, Incarnation = 2 }, state);
+        votes.Heard(Vote(V0160) with { Node = C, Incarnation = 2 }, state);
         Assert.Null(LevelWithout(B));
-        Assert.Equal(V0150, LevelWithout(C));
+        Assert.Equal(V0160, LevelWithout(C));
     }
 
     [Theory]
-    [InlineData(V0150, 2, false, false, V0150)]
+    [InlineData(V0160, 2, false, false, V0160)]
     [InlineData(V050, 2, false, false, null)]
     [InlineData(V060, 2, false, false, null)]
-    [InlineData(V0150, 1, false, false, null)] // The peer has restarted since its vote.
-    [InlineData(V0150, 2, true, false, null)]
-    [InlineData(V0150, 2, false, true, V0150)] // So low a level cannot be held.
+    [InlineData(V0160, 1, false, false, null)] // The peer has restarted since its vote.
+    [InlineData(V0160, 2, true, false, null)]
+    [InlineData(V0160, 2, false, true, V0160)] // So low a level cannot be held.
     internal void The_level_rises_when_all_accept_it(FeatureLevel vote, long incarnation, bool isDown, bool isHeld, FeatureLevel? level)
     {
         var votes = new LevelVotes(isHeld);
@@ -48,32 +48,32 @@ public sealed class FeatureLevelTests
     [Fact]
     public void A_newcomer_has_a_vote_only_while_it_runs()
     {
-        _votes.Heard(Vote(V0150), Upgraded);
+        _votes.Heard(Vote(V0160), Upgraded);
         Assert.Null(_votes.Count(new ClusterView(A, Upgraded.With(Of(C)), [])).Level);
-        Assert.Equal(V0150, _votes.Count(new ClusterView(A, Upgraded.With(Of(C)), [C])).Level);
+        Assert.Equal(V0160, _votes.Count(new ClusterView(A, Upgraded.With(Of(C)), [C])).Level);
     }
 
     [Fact]
     public void A_raised_level_refuses_old_nodes_and_outlasts_a_hold()
     {
-        var (raised, held) = (Upgraded.With(new ClusterHeader(V0150)), new LevelVotes(isHeld: true));
-        Assert.Equal((false, true), (LevelVotes.IsTooOld(Vote(V0130), Previous), LevelVotes.IsTooOld(Vote(V0130), raised)));
-        Assert.Equal((V0130, V0150), (held.Announced(Previous), held.Announced(raised)));
-        held.Heard(Vote(V0150), Previous);
-        Assert.Equal(V0130, held.Count(new ClusterView(A, Previous, [])).Level);
+        var (raised, held) = (Upgraded.With(new ClusterHeader(V0160)), new LevelVotes(isHeld: true));
+        Assert.Equal((false, true), (LevelVotes.IsTooOld(Vote(V0150), Previous), LevelVotes.IsTooOld(Vote(V0150), raised)));
+        Assert.Equal((V0150, V0160), (held.Announced(Previous), held.Announced(raised)));
+        held.Heard(Vote(V0160), Previous);
+        Assert.Equal(V0150, held.Count(new ClusterView(A, Previous, [])).Level);
     }
 
     [Fact]
-    public void Below_level_0_12_0_an_upgraded_minority_yields_and_a_majority_does_not()
+    public void Below_level_0_15_0_an_upgraded_minority_yields_and_a_majority_does_not()
     {
         var votes = new LevelVotes(isHeld: true);
-        var state = Found(Alone.With(Of(B)).With(Of(C))) with { Header = new(V0110) };
+        var state = Found(Alone.With(Of(B)).With(Of(C))) with { Header = new(V0130) };
 
-        Assert.Equal(V0150, votes.Announced(state));
-        Assert.True(LevelVotes.IsTooOld(Vote(V0130), state) && votes.MustYield(Vote(V0130), state));
-        Assert.False(votes.MustYield(Vote(V0130) with { Node = new("stranger") }, state));
-        votes.Heard(Vote(V0150) with { Node = C }, state);
-        Assert.False(votes.MustYield(Vote(V0130), state));
+        Assert.Equal(V0160, votes.Announced(state));
+        Assert.True(LevelVotes.IsTooOld(Vote(V0150), state) && votes.MustYield(Vote(V0150), state));
+        Assert.False(votes.MustYield(Vote(V0150) with { Node = new("stranger") }, state));
+        votes.Heard(Vote(V0160) with { Node = C }, state);
+        Assert.False(votes.MustYield(Vote(V0150), state));
     }
 
     [Fact]

@@ -11,11 +11,11 @@ namespace Dynamo.Core.Tests.Membership;
 /// <summary>Nodes of two releases never agree if a state's bytes, hashes or merges differ between them.</summary>
 public sealed class ReleasedStateTests
 {
-    // Computed by this test on the code of 0.14.0.
+    // Computed by this test on the code of 0.15.0.
     private const string Checksum = "f31868dc585867f99da2f4fd6890c56e";
 
     [Fact]
-    public void States_of_0_14_0_keep_their_bytes_hashes_differences_and_merges()
+    public void States_of_0_15_0_keep_their_bytes_hashes_differences_and_merges()
     {
         var (random, all) = (new Random(1), new ByteWriter());
         for (var i = 0; i < 500; i++)

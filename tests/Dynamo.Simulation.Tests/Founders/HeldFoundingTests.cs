@@ -1,5 +1,4 @@
 using Dynamo.Core.Membership;
-using Dynamo.Core.Wire;
 using Dynamo.Simulation.Tests.World;
 
 namespace Dynamo.Simulation.Tests.Founders;
@@ -27,12 +26,12 @@ public sealed class HeldFoundingTests
     [Theory]
     [InlineData(0)]
     [InlineData(14)]
-    public void Two_founders_that_lose_their_disks_do_not_raise_a_cluster_that_is_held_lower(int secondsApart) => OwnThread.Run(() =>
+    public void Two_founders_that_lose_their_disks_do_not_raise_a_held_cluster(int secondsApart) => OwnThread.Run(() =>
     {
         using var cluster = new SimCluster(new SimWorld(1), new(Nodes: 3, Overrides: Hold));
         var (world, survivor, wiped) = (cluster.World, cluster.Nodes[2], cluster.Nodes.Take(2).ToArray());
         cluster.AwaitFounding();
-        SaveLevel(cluster, survivor, FeatureLevel.V0120);
+        foreach (var node in cluster.Nodes) cluster.Kill(node, losesTail: false);
         foreach (var node in wiped)
         {
             node.Disk.Wipe();
@@ -48,18 +47,8 @@ public sealed class HeldFoundingTests
         world.Network.Heal();
         world.RunFor(TimeSpan.FromSeconds(15));
 
-        AssertAllServeAt(cluster, FeatureLevel.V0120);
+        AssertAllServeAt(cluster, Previous);
     });
-
-    // Stops all nodes, and leaves one disk as an earlier release would have.
-    private static void SaveLevel(SimCluster cluster, SimNode node, FeatureLevel level)
-    {
-        var saved = new ByteWriter();
-        StateCodec.Write(saved, node.State with { Header = node.State.Header with { Level = level } });
-        foreach (var other in cluster.Nodes.Except([node])) cluster.Kill(other, losesTail: false);
-        cluster.Finish(node.Engine!.SetMetaAsync("cluster", saved.ToArray()));
-        cluster.Kill(node, losesTail: false);
-    }
 
     private static void AssertAllServeAt(SimCluster cluster, FeatureLevel level)
     {

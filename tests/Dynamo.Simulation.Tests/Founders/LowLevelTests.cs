@@ -18,6 +18,7 @@ public sealed class LowLevelTests
     [Theory]
     [InlineData(FeatureLevel.V050)]
     [InlineData(FeatureLevel.V080)]
+    [InlineData(FeatureLevel.V0130)]
     internal void Every_feature_works_at_once_and_the_hold_has_no_effect(FeatureLevel level) => Run(cluster =>
     {
         var (admin, contact) = (cluster.Admin("admin"), cluster.Nodes[0]);
@@ -34,8 +35,6 @@ public sealed class LowLevelTests
         var found = cluster.Run(client.DeclaredIndex("orders", "city").FindPageAsync("Oslo"), Limit);
         Assert.Single(found.Items);
         Assert.Equal(level, contact.State.Level);
-        // A client of 0.14.0 chooses its messages by this level.
-        Assert.Equal(FeatureLevel.V0120, cluster.Run(admin.DirectoryAsync(contact.Address, Limit), Limit).State.Level);
         cluster.Start(cluster.Nodes[2]);
         Assert.True(cluster.World.RunUntil(() => contact.State.Level == (FeatureLevel)NodeProtocol.Current, Limit));
     });
