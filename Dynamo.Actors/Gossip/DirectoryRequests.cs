@@ -12,7 +12,7 @@ namespace Dynamo.Actors.Gossip;
 /// </summary>
 internal sealed class DirectoryRequests(
     OwnState own, OwnLifecycle life, SavedAddresses addresses, ClusterSearch search, DynamoSettings settings,
-    IActorContext context)
+    bool isInMemory, IActorContext context)
 {
     private readonly CurrentMode _mode = CurrentMode.Of(context.System);
 
@@ -39,6 +39,9 @@ internal sealed class DirectoryRequests(
     private IWireMessage ResponseTo(DirectoryRequest request)
     {
         var (view, hash) = own.Id is null ? (search.Shown, own.DirectoryHash) : addresses.Shown(own.View, own.DirectoryHash);
-        return Directories.Answer(request, settings, view, hash, _mode.Value.IsDrained);
+        var response = Directories.Answer(request, settings, view, hash, _mode.Value.IsDrained);
+        return request.KnownHash == DirectoryRequest.Choosing && response is ClusterDirectory directory
+            ? directory with { IsInMemory = isInMemory }
+            : response;
     }
 }

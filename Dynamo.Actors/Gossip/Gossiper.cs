@@ -104,7 +104,7 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
         _upkeep = new ClusterUpkeep(_own, _life, _levels, _rollCalls, settings, engine, _warnings, log);
         _publisher = new ViewPublisher(_own, _life, _addresses, _clocks, _rollCalls, listeners, system);
-        _directory = new DirectoryRequests(_own, _life, _addresses, _search, settings, Context);
+        _directory = new DirectoryRequests(_own, _life, _addresses, _search, settings, engine.IsVolatile, Context);
         _admin = new AdminCommands(this, _own, _life, refusals, settings, Context);
 
         _own.Open();

@@ -354,7 +354,8 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private void End(Call call, Exception reason)
     {
-        if (_cluster.Conflict is { } conflict && reason is DynamoException) reason = new DynamoUnavailableException(conflict);
+        if (_cluster.Conflict is { } conflict && reason is DynamoUnavailableException or DynamoOverloadedException)
+            reason = Failures.WithoutCluster(conflict, call);
         call.EndWith(_starvation.Explain(CertificateExpiry.Explain(Context.System, reason), call));
         End(call);
     }
@@ -370,13 +371,15 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private void OnUnchanged(DirectoryUnchanged unchanged, NodeAddress from)
     {
         _cluster.Use(unchanged, from);
+        _completions.Stranger = _cluster.Stranger;
         ReleaseFor(from);
     }
 
     private void OnDirectory(ClusterDirectory directory)
     {
         var former = _cluster.Directory;
-        var isUsed = _cluster.TryUse(directory, Now);
+        var isUsed = _cluster.TryUse(directory, _completions.VouchedId, Now);
+        _completions.Stranger = _cluster.Stranger;
         if (directory.State.Members.TryGetValue(directory.Node, out var source)) ReleaseFor(source.Address);
         if (_cluster.IsUndecided && !Timers.IsTimerActive("choice")) Timers.StartSingleTimer("choice", Due.Choice, ChoiceInterval);
         if (_cluster.Conflict is { } conflict) _completions.Refused(conflict);

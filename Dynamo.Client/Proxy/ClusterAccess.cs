@@ -43,6 +43,9 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     /// <inheritdoc cref="HomeCluster.Conflict"/>
     public string? Conflict => _home.Conflict;
 
+    /// <summary>The directory of <see cref="HomeCluster.Stranger"/>.</summary>
+    public ClusterDirectory? Stranger { get => _home.Stranger is null ? null : field; private set; }
+
     /// <summary>A contact has responded, and the choice of a cluster waits for the others, or for the home cluster.</summary>
     public bool IsUndecided { get; private set; }
 
@@ -114,14 +117,20 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
             if (Router.State!.Members.TryGetValue(node, out var member)) Ask(member.Address);
     }
 
+    /// <param name="directory">A node's response.</param>
+    /// <param name="vouchedId">The id of a cluster that a linked site lists in the place of this client's, or null.</param>
+    /// <param name="now">On the monotonic clock.</param>
     /// <returns>False when the client knows better, or the directory is another cluster's.</returns>
-    public bool TryUse(ClusterDirectory directory, TimeSpan now)
+    public bool TryUse(ClusterDirectory directory, long? vouchedId, TimeSpan now)
     {
-        var (seen, conflict) = (new ClusterSighting(directory.ClusterName, directory.Node, directory.State), Conflict);
+        var conflict = Conflict;
+        var seen = new ClusterSighting(directory.ClusterName, directory.Node, directory.State) { IsInMemory = directory.IsInMemory };
         // A node's own client is in that node's cluster.
-        var verdict = _home.Judge(seen, IsInsideContact ? [seen.Source] : Contacts, now);
+        var isVouchedFor = IsInsideContact || seen.Identity.Founding == vouchedId;
+        var verdict = _home.Judge(seen, IsInsideContact ? [seen.Source] : Contacts, now, isVouchedFor);
+        if (ReferenceEquals(_home.Stranger, seen)) Stranger = directory;
         IsUndecided = verdict == SightingVerdict.Undecided || _home.AwaitsHome(now);
-        if (Conflict is not null && Conflict != conflict) _log.MixedContacts(Conflict);
+        if (Conflict is not null && Conflict != conflict) _log.NoCluster(Conflict);
         if (verdict == SightingVerdict.NewRival) AskAllMembers(now);
         var isUsed = verdict is SightingVerdict.Home or SightingVerdict.Successor
             && Router.TryUse(directory.Node, directory.State, directory.Unreachable);
@@ -242,7 +251,7 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
             if (found is not { } own) return;
             var advertised = new NodeAddress(own.Host, own.Port);
             _advertised[contact] = advertised;
-            if (advertised != contact) NodePaths.GossiperAt(system, advertised).Tell(new DirectoryRequest(0), proxy);
+            if (advertised != contact) NodePaths.GossiperAt(system, advertised).Tell(new DirectoryRequest(DirectoryRequest.Choosing), proxy);
         }
         catch (ConfigurationException)
         {
@@ -269,5 +278,6 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         else NodePaths.GossiperAt(system, options.Contacts[0]).Tell(new Introduce(address), proxy);
     }
 
-    private DirectoryRequest Question() => new(Directory?.StateHash ?? 0);
+    private DirectoryRequest Question() =>
+        new(_home.Home is null || _home.HasRival ? DirectoryRequest.Choosing : Directory!.StateHash);
 }

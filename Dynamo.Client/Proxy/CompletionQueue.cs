@@ -51,6 +51,12 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
     /// <summary>The proxy's latest cluster directory. Any thread may read it.</summary>
     public ClusterDirectory? Directory { get; set; }
 
+    /// <summary>The directory of another cluster that responds in place of the proxy's, or null. Any thread may read it.</summary>
+    public ClusterDirectory? Stranger { get; set; }
+
+    /// <summary>The id of a stranger that a linked site lists as active, and which the proxy therefore follows.</summary>
+    public long? VouchedId { get; set; }
+
     /// <summary>Continuations run on the real thread pool, and may block.</summary>
     public bool MayBlock => watch is not null;
 

@@ -34,7 +34,7 @@ internal sealed partial class ConnectionLog(ILogger logger)
     public partial void TwoClusters(ClusterSighting used, ClusterSighting ignored);
 
     [LoggerMessage(6, LogLevel.Error, "This client uses no cluster, because {Conflict}")]
-    public partial void MixedContacts(string conflict);
+    public partial void NoCluster(string conflict);
 
     [LoggerMessage(1, LogLevel.Information, "Connected to a cluster of {Members} members, ring epoch {Epoch}")]
     private partial void Found(int members, long epoch);

@@ -34,6 +34,13 @@ internal static class Failures
         return new DynamoUnavailableException(message) { IsTimeout = true };
     }
 
+    /// <summary>Nodes respond, but not as the client's cluster.</summary>
+    public static DynamoException WithoutCluster(string conflict, Call call) =>
+        new DynamoUnavailableException(call.MayHaveTakenEffect ? conflict + call.Doubt : conflict)
+        {
+            MayHaveTakenEffect = call.MayHaveTakenEffect,
+        };
+
     /// <summary>The nodes refuse so many requests that this one was not sent.</summary>
     /// <param name="refusal">Why the last one was refused.</param>
     public static DynamoException Throttled(string refusal) => new DynamoOverloadedException(

@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Dynamo.Core.Calls;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Dynamo.Client.Proxy;
@@ -36,6 +38,17 @@ internal sealed partial class SiteChoice(CompletionQueue[] sites, ActorSystem sy
             if (before is not null) return;
         }
         system.Dispatchers.DefaultGlobalDispatcher.Schedule(() => _connected.TrySetResult());
+    }
+
+    /// <summary>Lets a site's proxy follow a cluster of another id, once another site lists that cluster as active.</summary>
+    public void Introduce(CompletionQueue site, ClusterDirectory stranger, LinkState links)
+    {
+        lock (_gate)
+        {
+            var others = _views.Where((_, i) => sites[i] != site).OfType<SiteView>();
+            if (Failover.IsListedAsActive(stranger.ClusterName, links, others))
+                site.VouchedId = stranger.State.Header.FoundingId;
+        }
     }
 
     public void Count(CompletionQueue site, bool isWrite, bool hasFailed)

@@ -52,11 +52,13 @@ internal sealed class SiteProbe(CompletionQueue site, SiteChoice choice, DynamoC
                 EndRound();
                 Poll();
                 break;
+            case Response when site.Stranger is not null: break;
             case Response response when site.Directory is { } directory:
                 _monitor.Responded(response.Report.Node);
                 if (_responses.Count < QuorumOf(directory)) _responses[response.Report.Node] = response;
                 if (_responses.Count >= QuorumOf(directory)) Reached(directory);
                 break;
+            case StrangerLinks links: choice.Introduce(site, links.Stranger, links.State); break;
             case ClusterDirectory changed:
                 _stateHash = changed.StateHash;
                 _monitor.Suspect(changed.Unreachable);
@@ -83,6 +85,11 @@ internal sealed class SiteProbe(CompletionQueue site, SiteChoice choice, DynamoC
     private void Poll()
     {
         if (site.Directory is not { } directory) return;
+        if (site.Stranger is { } stranger)
+        {
+            AskStranger(stranger);
+            return;
+        }
         var (present, quorum) = (directory.State.Present, _responses.Keys.ToHashSet());
         var asksAll = quorum.Count < QuorumOf(directory);
         _responses.Clear();
@@ -99,6 +106,16 @@ internal sealed class SiteProbe(CompletionQueue site, SiteChoice choice, DynamoC
         NodePaths.LinksAt(Context.System, member.Address)
             .Ask<LinkReport>(new LinkReportRequest(true), _round * RoundsPerTimeout)
             .PipeTo(Self, success: report => new Response(report, sentAt), failure: _ => Due.NoResponse);
+    }
+
+    // Its responses do not count, so the site becomes unreachable. Its links must not retire another site.
+    private void AskStranger(ClusterDirectory stranger)
+    {
+        _responses.Clear();
+        _view = _view with { Links = LinkState.Empty };
+        NodePaths.LinksAt(Context.System, stranger.State.Members[stranger.Node].Address)
+            .Ask<LinkReport>(new LinkReportRequest(true), _round * RoundsPerTimeout)
+            .PipeTo(Self, success: report => new StrangerLinks(stranger, report.State), failure: _ => Due.NoResponse);
     }
 
     private void Reached(ClusterDirectory directory)
@@ -126,6 +143,8 @@ internal sealed class SiteProbe(CompletionQueue site, SiteChoice choice, DynamoC
     }
 
     private sealed record Response(LinkReport Report, TimeSpan SentAt);
+
+    private sealed record StrangerLinks(ClusterDirectory Stranger, LinkState State);
 
     private enum Due
     {

@@ -78,6 +78,14 @@ internal static class Failover
             || sites[site].HasWritesOf(sites[third], write));
     }
 
+    /// <summary>Whether another site has an active link to this very cluster, and not to an earlier one of its name.</summary>
+    /// <param name="name">The cluster's.</param>
+    /// <param name="links">As the cluster reports them.</param>
+    /// <param name="others">The client's other sites.</param>
+    public static bool IsListedAsActive(string name, LinkState links, IEnumerable<SiteView> others) =>
+        links.Datacenters.TryGetValue(name, out var own) && others.Any(other =>
+            other.Links.Datacenters.GetValueOrDefault(name) is { Status: LinkStatus.Active } listed && listed.Id == own.Id);
+
     private static IEnumerable<int> WithData(IReadOnlyList<SiteView> sites)
     {
         var family = sites.Index()

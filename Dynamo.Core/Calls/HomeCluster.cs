@@ -15,7 +15,7 @@ internal enum SightingVerdict
 
     Other,
 
-    /// <summary>The home cluster is silent, and this one has its place after a rebuild or a rename.</summary>
+    /// <summary>The home cluster is silent, and this one continues it: after a rename, or a restart in memory.</summary>
     Successor,
 }
 
@@ -29,11 +29,19 @@ internal sealed class HomeCluster(TimeSpan timeout)
     // The nodes of other clusters that have responded since the home cluster last did. Without a home, all nodes.
     private readonly Dictionary<NodeAddress, (ClusterSighting Seen, TimeSpan Since)> _rivals = [];
 
+    private string? _mixedContacts;
+
     /// <summary>Null: the client has used no node, or only one that waits for a cluster.</summary>
     public ClusterSighting? Home { get; private set; }
 
+    /// <summary>Another cluster that responds while the home cluster has been silent for the timeout, or null.</summary>
+    public ClusterSighting? Stranger { get; private set; }
+
     /// <summary>Why the client has no cluster although its contacts respond, or null.</summary>
-    public string? Conflict { get; private set; }
+    public string? Conflict => Stranger is null
+        ? _mixedContacts
+        : $"this client's cluster {Home!.Identity} does not respond, and another cluster does: {Stranger}. "
+            + "If the cluster was rebuilt, restart the application";
 
     /// <summary>Another cluster has responded since the home cluster last did.</summary>
     public bool HasRival => Home is not null && _rivals.Count > 0;
@@ -45,23 +53,30 @@ internal sealed class HomeCluster(TimeSpan timeout)
     public bool HasResponded(NodeAddress address) => _responded.Contains(address);
 
     /// <param name="contacts">By the addresses that they advertise, where those are known.</param>
-    public SightingVerdict Judge(ClusterSighting seen, IReadOnlyCollection<NodeAddress> contacts, TimeSpan now)
+    /// <param name="isVouchedFor">The client's own node, or a linked site, says that this cluster has the home's place.</param>
+    public SightingVerdict Judge(
+        ClusterSighting seen, IReadOnlyCollection<NodeAddress> contacts, TimeSpan now, bool isVouchedFor = false)
     {
         if (Home is not { } home) return Choose(seen, contacts, now);
         if (!seen.IsFormed) return SightingVerdict.Other;
         if (seen.Identity == home.Identity) return SightingVerdict.Home;
         if (Note(seen, now)) return SightingVerdict.NewRival;
-        var isHomeSilent = now - _rivals[seen.Source].Since >= timeout;
-        var isRelated = seen.Name == home.Name || seen.Identity.Founding == home.Identity.Founding;
-        return isHomeSilent && isRelated && seen.ListsMost(contacts) ? SightingVerdict.Successor : SightingVerdict.Other;
+        if (now - _rivals[seen.Source].Since < timeout) return SightingVerdict.Other;
+        var isRenamed = seen.Identity.Founding == home.Identity.Founding;
+        var isReplacement = seen.Name == home.Name && (isVouchedFor || (home.IsInMemory && seen.IsInMemory));
+        if ((isRenamed || isReplacement) && seen.ListsMost(contacts)) return SightingVerdict.Successor;
+        Stranger = seen;
+        return SightingVerdict.Other;
     }
 
     /// <summary>The client routes by this description from now on.</summary>
     public void Use(ClusterSighting seen)
     {
         if (!seen.IsFormed) return;
-        if (Home is not null && Home.Identity != seen.Identity) _rivals.Clear();
-        Home = seen;
+        var isSame = Home?.Identity == seen.Identity;
+        if (Home is not null && !isSame) _rivals.Clear();
+        // A node names its engine only to a client that is choosing.
+        Home = isSame ? seen with { IsInMemory = Home!.IsInMemory } : seen;
         _responded.RemoveWhere(address => !seen.Lists(address));
     }
 
@@ -71,6 +86,7 @@ internal sealed class HomeCluster(TimeSpan timeout)
     {
         if (Home is not { } home) return [];
         _responded.Add(address);
+        Stranger = null;
         if (_rivals.Count == 0) return [];
         var others = _rivals.Values.Select(rival => rival.Seen).Where(seen => seen.IsFormed && seen.Identity != home.Identity);
         ClusterSighting[] found = [.. others.Where(seen => _reported.Add(seen.Identity))];
@@ -85,9 +101,9 @@ internal sealed class HomeCluster(TimeSpan timeout)
         var clusters = ClusterChoice.Among(all);
         var since = _rivals.Values.Where(rival => rival.Seen.IsFormed || clusters.Length == 0).Min(rival => rival.Since);
         if (now - since < timeout && !ClusterChoice.IsDecided(contacts, all)) return SightingVerdict.Undecided;
-        Conflict = clusters.Length > 1 ? ClusterChoice.Conflict("contacts", clusters) : null;
+        _mixedContacts = clusters.Length > 1 ? ClusterChoice.Conflict("contacts", clusters) : null;
         if (clusters is [var chosen]) return seen.IsFormed && seen.Identity == chosen.Identity ? SightingVerdict.Home : SightingVerdict.Undecided;
-        if (Conflict is null) return SightingVerdict.Home;
+        if (_mixedContacts is null) return SightingVerdict.Home;
         // The operator may stop one of them.
         _rivals.Clear();
         return SightingVerdict.Other;

@@ -9,6 +9,9 @@ internal sealed record ClusterSighting(string Name, NodeId Node, ClusterState St
 {
     private const int MaxAddressesShown = 3;
 
+    /// <summary>The node has said that it keeps its data only in memory.</summary>
+    public bool IsInMemory { get; init; }
+
     public ClusterIdentity Identity => ClusterIdentity.Of(Name, State);
 
     /// <summary>The address of the node that has responded.</summary>

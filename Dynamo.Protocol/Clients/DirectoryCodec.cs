@@ -8,6 +8,9 @@ internal static class DirectoryCodec
     // Fits the smallest frame that a node may have. An administrator asks for the parts of a larger state one by one.
     private const int MaxWholeBytes = 4 << 20;
 
+    // Each marks an optional part at the end of a directory.
+    private const byte Whole = 1, InMemory = 2;
+
     public static void Write(ByteWriter to, DirectoryRequest m) => to.Fixed64(m.KnownHash);
 
     public static DirectoryRequest ReadRequest(ref ByteReader from) => new(from.Fixed64());
@@ -22,9 +25,10 @@ internal static class DirectoryCodec
         StateCodec.Write(to, m.Defaults);
         to.Count(m.Limits.MaxKeyBytes);
         to.Count(m.Limits.MaxValueBytes);
+        if (m.IsInMemory) to.Byte(InMemory);
         if (!m.IsWhole) return;
         var trailer = new ByteWriter();
-        trailer.Byte(1);
+        trailer.Byte(Whole);
         SectionCodec.WriteTrailer(trailer, m.State);
         if (to.Length + trailer.Length <= MaxWholeBytes) to.Append(trailer.Written);
     }
@@ -33,8 +37,11 @@ internal static class DirectoryCodec
     {
         var read = new ClusterDirectory(
             from.Text(), from.Node(), StateCodec.ReadState(ref from), from.Fixed64(), from.Nodes(),
-            StateCodec.ReadOptions(ref from), new RequestLimits(from.Int(), from.Int()));
-        return from.TrySkip([1]) ? read with { State = SectionCodec.ReadTrailerInto(read.State, ref from), IsWhole = true }
+            StateCodec.ReadOptions(ref from), new RequestLimits(from.Int(), from.Int()))
+        {
+            IsInMemory = from.TrySkip([InMemory]),
+        };
+        return from.TrySkip([Whole]) ? read with { State = SectionCodec.ReadTrailerInto(read.State, ref from), IsWhole = true }
             : read with { State = read.State with { LacksMoves = true } };
     }
 

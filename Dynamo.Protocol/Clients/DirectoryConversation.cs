@@ -13,6 +13,9 @@ internal sealed record DirectoryRequest(ulong KnownHash) : IWireMessage
 {
     /// <summary>Asks for all parts of the state.</summary>
     internal static readonly DirectoryRequest Whole = new(ulong.MaxValue);
+
+    /// <summary>The known hash of a client that must choose a cluster, and so asks for <see cref="ClusterDirectory.IsInMemory"/>.</summary>
+    internal const ulong Choosing = ulong.MaxValue - 1;
 }
 
 /// <summary>
@@ -28,6 +31,9 @@ internal sealed record ClusterDirectory(
 {
     /// <summary>The response to <see cref="DirectoryRequest.Whole"/>.</summary>
     internal bool IsWhole { get; init; }
+
+    /// <summary>The node keeps its data only in memory. Set only in the response to <see cref="DirectoryRequest.Choosing"/>.</summary>
+    internal bool IsInMemory { get; init; }
 }
 
 /// <param name="Unreachable">The nodes that requests should avoid: those that the node believes down, and itself while it is being drained.</param>

@@ -44,16 +44,48 @@ public sealed class HomeClusterTests
     }
 
     [Theory]
-    [InlineData("c", 2, "abc", Successor)] // A rebuild.
+    [InlineData("c", 2, "abc", Other)] // A rebuild.
     [InlineData("renamed", 1, "abc", Successor)]
+    [InlineData("renamed", 1, "cxy", Other)]
     [InlineData("c", 2, "cxy", Other)]
     [InlineData("other", 2, "abc", Other)]
-    internal void A_silent_cluster_is_followed_only_by_one_that_has_most_contacts(
+    internal void A_silent_cluster_is_followed_only_under_its_id_and_at_most_contacts(
         string name, long id, string nodes, SightingVerdict verdict)
     {
         See(Production, 'a');
         var rival = Clusters.Of(id, nodes);
         Assert.Equal([NewRival, Other, verdict], [See(rival, 'c', 1, name), See(rival, 'c', 1.5, name), See(rival, 'c', 2, name)]);
+    }
+
+    [Theory]
+    [InlineData(true, true, "c", Successor)]
+    [InlineData(true, true, "other", Other)]
+    [InlineData(true, false, "c", Other)]
+    [InlineData(false, true, "c", Other)]
+    internal void A_cluster_in_memory_is_followed_by_another_in_memory(
+        bool isHomeInMemory, bool isRivalInMemory, string name, SightingVerdict verdict)
+    {
+        See(Production, 'a', isInMemory: isHomeInMemory);
+        See(Production, 'b');
+        See(Clusters.Of(2, "abc"), 'c', 1, name, isRivalInMemory);
+
+        Assert.Equal(verdict, See(Clusters.Of(2, "abc"), 'c', 2, name, isRivalInMemory));
+    }
+
+    [Fact]
+    public void A_stranger_is_named_with_both_ids_until_the_home_cluster_responds()
+    {
+        See(Production, 'a');
+        See(Clusters.Of(2, "abc"), 'c', 1);
+        Assert.Null(_home.Conflict);
+
+        See(Clusters.Of(2, "abc"), 'c', 2);
+        Assert.StartsWith(
+            "this client's cluster 'c' (id 1) does not respond, and another cluster does: 'c' (id 2) at a:1, b:1, c:1.",
+            _home.Conflict, StringComparison.Ordinal);
+
+        _home.Responded(Clusters.MemberAt('a').Address);
+        Assert.Null(_home.Conflict);
     }
 
     [Fact]
@@ -78,9 +110,10 @@ public sealed class HomeClusterTests
         Assert.False(_home.HasRival);
     }
 
-    private SightingVerdict See(ClusterState state, char node, double seconds = 0, string name = "c")
+    private SightingVerdict See(
+        ClusterState state, char node, double seconds = 0, string name = "c", bool isInMemory = false)
     {
-        var seen = new ClusterSighting(name, new($"{node}"), state);
+        var seen = new ClusterSighting(name, new($"{node}"), state) { IsInMemory = isInMemory };
         var verdict = _home.Judge(seen, [.. Clusters.AddressesOf(_contacts)], TimeSpan.FromSeconds(seconds));
         if (verdict is Home or Successor) _home.Use(seen);
         return verdict;

@@ -15,7 +15,7 @@ internal sealed class DisasterSite(SimCluster cluster)
 
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private readonly DynamoClient _client = cluster.Client("app", resendsPuts: false);
+    private readonly RestartedClient _client = new(cluster, "app", resendsPuts: false);
     private readonly Random _random = cluster.Stream("application");
     private readonly List<(LedgerKey Entry, DynamoContext Context)> _undeleted = [];
     private int _puts;
@@ -110,7 +110,7 @@ internal sealed class DisasterSite(SimCluster cluster)
 
     private async Task<Sighting> LookAsync(LedgerKey entry)
     {
-        var read = await _client.GetAsync(new DynamoKey(entry.Key.Name, entry.Key.Bucket));
+        var read = await _client.Current.GetAsync(new DynamoKey(entry.Key.Name, entry.Key.Bucket));
         var holders = cluster.Members.Where(node => Serves(node, entry.Key) || HasSetAside(node, entry.Key));
         var setAside = new RecordKey(entry.Key.Stored, RecordKey.SetAside);
         return new(entry, read.IsFound, [.. holders.Select(node => node.Id.Name)])
@@ -141,7 +141,7 @@ internal sealed class DisasterSite(SimCluster cluster)
     {
         var key = new Key(_random.Next(4) == 0 && !cluster.Shape.Buckets.IsEmpty ? Single : "default", $"k{++_puts}");
         var put = await DynamoResult.OfAsync(
-            _client.PutAsync(new DynamoKey(key.Name, key.Bucket), new byte[1], DynamoContext.None));
+            _client.Current.PutAsync(new DynamoKey(key.Name, key.Bucket), new byte[1], DynamoContext.None));
         if (!put.IsDone) return;
         cluster.World.Note($"acknowledged {key}");
         Ledger.Keys.Add(new(key));
@@ -155,7 +155,7 @@ internal sealed class DisasterSite(SimCluster cluster)
         _undeleted.RemoveAt(at);
         entry.IsDeleteAcknowledged = false;
         var delete =
-            await DynamoResult.OfAsync(_client.DeleteAsync(new DynamoKey(entry.Key.Name, entry.Key.Bucket), context));
+            await DynamoResult.OfAsync(_client.Current.DeleteAsync(new DynamoKey(entry.Key.Name, entry.Key.Bucket), context));
         entry.IsDeleteAcknowledged = delete.IsDone;
         cluster.World.Note($"deleted {entry.Key}: {delete.IsDone}");
     }

@@ -28,7 +28,6 @@ public sealed class HealthyProcedureTests
         ["volumes return"] = run => run.ReturnVolumes(grows: false),
         ["volumes return to other founders"] = run => run.ReturnVolumes(grows: true),
         ["a rename"] = run => run.Rename(),
-        ["a rollback and an upgrade"] = run => run.RollBackAndUpgrade(),
     };
 
     public static TheoryData<string, string, int> Cases

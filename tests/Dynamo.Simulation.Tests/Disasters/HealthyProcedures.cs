@@ -156,18 +156,6 @@ internal sealed class HealthyProcedures(DisasterSite site)
         site.Wait(8);
     }
 
-    /// <summary>Each node in turn becomes a release that shows no id, and then the current one again.</summary>
-    public void RollBackAndUpgrade()
-    {
-        foreach (var node in Founders.Concat(Founders))
-        {
-            var older = _cluster.World.NodesWithoutIds;
-            if (!older.Remove(node.Id)) older.Add(node.Id);
-            Swap([node], _ => { });
-            site.Work(4);
-        }
-    }
-
     private static void Mark(SimNode node) => node.Disk.Copy(isMarked: true)();
 
     /// <summary>Makes a backup, and starts all founders empty.</summary>

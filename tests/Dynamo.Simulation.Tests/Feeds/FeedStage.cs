@@ -17,18 +17,20 @@ internal sealed class FeedStage
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
+    private readonly RestartedClient _writer, _consumer;
+
     private FeedStage(SimCluster cluster)
     {
-        (Cluster, Client, Admin) = (cluster, cluster.Client("writer", resendsPuts: false), cluster.Admin("admin"));
-        Consumer = cluster.Client("consumer", resendsPuts: false);
+        (Cluster, _writer, Admin) = (cluster, new(cluster, "writer", resendsPuts: false), cluster.Admin("admin"));
+        _consumer = new(cluster, "consumer", resendsPuts: false);
         Wait(5);
     }
 
     public SimCluster Cluster { get; }
 
-    public DynamoClient Client { get; }
+    public DynamoClient Client => _writer.Current;
 
-    public DynamoClient Consumer { get; }
+    public DynamoClient Consumer => _consumer.Current;
 
     public DynamoAdmin Admin { get; }
 

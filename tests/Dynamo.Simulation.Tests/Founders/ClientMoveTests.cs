@@ -1,55 +1,79 @@
 using Dynamo.Client;
-using Dynamo.Core.Membership;
 using Dynamo.Simulation.Tests.World;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Dynamo.Simulation.Tests.Founders;
 
-/// <summary>A running client whose cluster of five is replaced by a start from the copies of three nodes.</summary>
+/// <summary>A running client, whose cluster is replaced by another of the same name at the same addresses.</summary>
 public sealed class ClientMoveTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
-    public static TheoryData<int> Seeds => [2, 3, 11];
-
     [Theory]
-    [MemberData(nameof(Seeds))]
-    public void No_get_fails_that_begins_right_after_the_init(int seed) => Run(seed, (cluster, client) =>
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Calls_and_the_health_check_fail_and_name_both_ids(bool fromCopies) => Run(isVolatile: false, (cluster, client) =>
     {
-        var gets = Enumerable.Range(0, 32).Select(i => client.TryGetAsync($"k{i}"));
+        var formerId = cluster.Nodes[0].ClusterId;
+        Restart(cluster, node => (fromCopies ? node.Disk.Copy() : node.Disk.Wipe)());
+        cluster.Init(fromCopies);
 
-        Assert.All(cluster.Run(Task.WhenAll(gets), Limit), get => Assert.True(get.IsDone, $"{get}"));
+        var put = cluster.Run(client.TryPutAsync("new", new byte[1], DynamoContext.None), Limit);
+        var check = new DynamoHealthCheck(client);
+        var health = cluster.Run(check.CheckHealthAsync(new() { Registration = new("dynamo", check, null, null) }), Limit);
+
+        Assert.Equal(HealthStatus.Unhealthy, health.Status);
+        Assert.False(Assert.IsType<DynamoUnavailableException>(put.Error).MayHaveTakenEffect);
+        foreach (var message in new[] { put.Error.Message, health.Description })
+        {
+            Assert.Contains($"(id {formerId})", message, StringComparison.Ordinal);
+            Assert.Contains($"(id {cluster.Nodes[0].ClusterId})", message, StringComparison.Ordinal);
+        }
+        Assert.False(cluster.Run(cluster.Client("restarted", resendsPuts: false).GetAsync("new"), Limit).IsFound);
     });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void An_idle_client_moves_before_its_next_request(int seed) => Run(seed, (cluster, client) =>
+    [Fact]
+    public void The_client_serves_again_when_its_own_cluster_returns() => Run(isVolatile: false, (cluster, client) =>
     {
-        var options = new DynamoClientOptions();
-        cluster.World.RunFor((2 * options.RefreshInterval) + (2 * options.AttemptTimeout));
+        var volumes = cluster.Nodes.ToDictionary(node => node, node => node.Disk.Copy(isMarked: false));
+        Restart(cluster, node => node.Disk.Wipe());
+        cluster.Init();
+        Assert.False(cluster.Run(client.TryGetAsync("k0"), Limit).IsDone);
 
-        Assert.True(cluster.Run(client.GetAsync("k0"), options.AttemptTimeout / 2).IsFound);
+        Restart(cluster, node => volumes[node]());
+        cluster.World.RunFor(TimeSpan.FromSeconds(10));
+
+        Assert.True(cluster.Run(client.GetAsync("k0"), Limit).IsFound);
     });
 
-    private static void Run(int seed, Action<SimCluster, DynamoClient> test) => OwnThread.Run(() =>
+    [Fact]
+    public void A_cluster_in_memory_is_followed_through_each_restart() => Run(isVolatile: true, (cluster, client) =>
     {
-        using var cluster = new SimCluster(new SimWorld(seed), new(Nodes: 3, Spares: 2));
+        for (var restarts = 0; restarts < 2; restarts++)
+        {
+            Restart(cluster, _ => { });
+            cluster.Init();
+
+            var gets = Enumerable.Range(0, 32).Select(i => client.TryGetAsync($"k{i}"));
+
+            Assert.All(cluster.Run(Task.WhenAll(gets), Limit), get => Assert.True(get.IsDone, $"{get}"));
+        }
+    });
+
+    private static void Restart(SimCluster cluster, Action<SimNode> changeDisk)
+    {
+        foreach (var node in cluster.Nodes) cluster.Kill(node, losesTail: false);
+        foreach (var node in cluster.Nodes) changeDisk(node);
+        foreach (var node in cluster.Nodes) cluster.Start(node);
+    }
+
+    private static void Run(bool isVolatile, Action<SimCluster, DynamoClient> test) => OwnThread.Run(() =>
+    {
+        using var cluster = new SimCluster(new SimWorld(1), new(Nodes: 3) { IsVolatile = isVolatile });
         cluster.AwaitFounding();
-        var (founders, spares) = (cluster.Nodes.Take(3).ToArray(), cluster.Nodes.Skip(3).ToArray());
-        var (client, admin) = (cluster.Client("app", resendsPuts: false), cluster.Admin("admin"));
+        var client = cluster.Client("app", resendsPuts: false);
         cluster.Run(client.OverwriteAsync("k0", new byte[1]), Limit);
         cluster.World.RunFor(TimeSpan.FromSeconds(1));
-        var copies = Array.ConvertAll(founders, node => node.Disk.Copy());
-        foreach (var spare in spares) cluster.Start(spare);
-        cluster.World.RunFor(TimeSpan.FromSeconds(4));
-        var contact = founders[0].Address;
-        foreach (var spare in spares) cluster.Finish(admin.StageAsync(contact, spare.Id, ChangeKind.Join, null, Limit));
-        cluster.Finish(admin.SubmitAsync(contact, cluster.Run(admin.PlanAsync(contact, Limit), Limit), Limit));
-        cluster.World.RunFor(TimeSpan.FromSeconds(20));
-        foreach (var node in cluster.Nodes) cluster.Kill(node, losesTail: false);
-        foreach (var spare in spares) cluster.World.Network.Cut("app", spare.Id.Name);
-        foreach (var attach in copies) attach();
-        foreach (var node in founders) cluster.Start(node);
-        cluster.Init(fromCopies: true);
         test(cluster, client);
     });
 }

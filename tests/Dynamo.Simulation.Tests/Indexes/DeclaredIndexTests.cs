@@ -75,7 +75,7 @@ public sealed class DeclaredIndexTests
 
         void Drop(Action? onDeleted) => s.Cluster.Finish(
             s.Admin.DropBucketAsync(
-                s.Contact, s.Client, IndexBucket.Of(s.Client.Datacenter!), FeedStage.Timeout, onDeleted));
+                s.Contact, s.Client, IndexBucket.Of(s.Cluster.Name), FeedStage.Timeout, onDeleted));
     });
 
     [Theory]
@@ -129,7 +129,7 @@ public sealed class DeclaredIndexTests
         s.Cluster.Run(s.Admin.IndexesAsync(s.Contact, FeedStage.Timeout), Limit).Single();
 
     private static DynamoKey[] Entries(FeedStage s) =>
-        s.Cluster.Run(s.Client.ListAsync(IndexBucket.Of(s.Client.Datacenter!)).ToArrayAsync().AsTask(), Limit);
+        s.Cluster.Run(s.Client.ListAsync(IndexBucket.Of(s.Cluster.Name)).ToArrayAsync().AsTask(), Limit);
 
     private static string[] Find(FeedStage s, IndexQuery query) => s.Cluster.Run(
         s.Consumer.DeclaredIndex(Bucket, Name).FindAsync(query).Select(item => $"{item.Key}").Order().ToArrayAsync()

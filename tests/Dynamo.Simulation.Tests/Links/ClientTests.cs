@@ -184,8 +184,38 @@ public sealed class ClientTests
         AssertReads(s, WithFailover(s, "late"), "west");
         s.Finish(s.West.Admin.ForceUnlinkAsync(s.West.Contact, "east", TwoSites.Limit));
         s.Finish(s.West.Admin.LinkAsync(s.West.Contact, s.East.Contact, TwoSites.Limit));
-        for (var i = 0; i < 200 && client.Datacenter == "west"; i++) Assert.True(Run(s, client.GetAsync("k")).IsFound);
+        // The site counts as down until it is active, and must then be healthy for four seconds.
+        for (var i = 0; i < 200 && client.Datacenter == "west"; i++, s.Wait(0.05))
+            Assert.True(Run(s, client.GetAsync("k")).IsFound);
         AssertReads(s, client, "east");
+    });
+
+    [Fact]
+    public void A_rebuilt_site_gets_no_request_while_the_other_site_is_down() => TwoSites.Run(s =>
+    {
+        s.East.Put("k");
+        s.Link();
+        var client = WithFailover(s, "app");
+        AssertReads(s, client, "east");
+        foreach (var node in s.West.Cluster.Members.ToArray()) s.West.Cluster.Kill(node, losesTail: false);
+        s.East.Restart(isEmpty: true, 0, 1, 2);
+        s.Wait(10);
+
+        Assert.False(Run(s, client.TryPutAsync("k", Value, DynamoContext.None)).IsDone);
+        Assert.Equal(0, s.East.Records);
+    });
+
+    [Fact]
+    public void An_unlinked_stranger_in_place_of_the_only_site_in_use_gets_no_request() => TwoSites.Run(s =>
+    {
+        s.East.Put("k");
+        var client = WithFailover(s, "app");
+        AssertReads(s, client, "east");
+        s.East.Restart(isEmpty: true, 0, 1, 2);
+        s.Wait(10);
+
+        Assert.False(Run(s, client.TryPutAsync("k", Value, DynamoContext.None)).IsDone);
+        Assert.Equal(0, s.East.Records + s.West.Records);
     });
 
     [Fact]

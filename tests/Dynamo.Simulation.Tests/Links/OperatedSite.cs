@@ -12,6 +12,8 @@ namespace Dynamo.Simulation.Tests.Links;
 /// <summary>A data centre of an <see cref="OperatedRun"/>, and the truth about its stores.</summary>
 internal sealed class OperatedSite(string name, SimCluster cluster, Chaos chaos)
 {
+    private readonly RestartedClient _client = new(cluster, "app", resendsPuts: false);
+
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
 
     public string Name => name;
@@ -22,7 +24,7 @@ internal sealed class OperatedSite(string name, SimCluster cluster, Chaos chaos)
 
     public DynamoAdmin Admin { get; } = cluster.Admin("operator");
 
-    public DynamoClient Client { get; } = cluster.Client("app", resendsPuts: false);
+    public DynamoClient Client => _client.Current;
 
     /// <summary>A link command has succeeded for it, or it is the first site.</summary>
     public bool HasJoined { get; set; }

@@ -55,6 +55,8 @@ internal sealed class TwoSites
 
     internal sealed class Side
     {
+        private readonly RestartedClient _client;
+
         public Side(SimWorld world, string name, string settings)
         {
             Cluster = new SimCluster(world, new SimOptions(Nodes: 3, Spares: 1, Partitions: 4)
@@ -63,12 +65,12 @@ internal sealed class TwoSites
                 MoveRate = "100MiB",
                 LastOverrides = settings,
             });
-            (Client, Admin) = (Cluster.Client("c1", resendsPuts: false), Cluster.Admin("admin"));
+            (_client, Admin) = (new(Cluster, "c1", resendsPuts: false), Cluster.Admin("admin"));
         }
 
         public SimCluster Cluster { get; }
 
-        public DynamoClient Client { get; }
+        public DynamoClient Client => _client.Current;
 
         public DynamoAdmin Admin { get; }
 

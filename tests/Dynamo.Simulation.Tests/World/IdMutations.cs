@@ -11,7 +11,6 @@ internal static class IdMutations
 
     public static object Apply(SimWorld world, object message) => (world.Mutation, message) switch
     {
-        (_, GossipSyn syn) when world.NodesWithoutIds.Contains(syn.From.Node) => WithoutId(syn),
         (WireMutation.IdsIgnored, GossipSyn syn) when world.HasStrayDisks => WithoutId(syn),
         (WireMutation.IdsIgnored, GossipDelta delta) when world.HasStrayDisks => delta with
         {

@@ -69,9 +69,6 @@ public sealed class SimWorld
     /// <summary>The run may have started a node on a disk from the other side of a recovery.</summary>
     public bool HasStrayDisks { get; set; }
 
-    /// <summary>Their syns show no cluster id, like those of the previous release.</summary>
-    public HashSet<NodeId> NodesWithoutIds { get; } = [];
-
     /// <summary>Without a stray disk, no node may refuse a history.</summary>
     public IEnumerable<Violation> WrongRefusals => HasStrayDisks
         ? [] : RefusedIds.Take(1).Select(text => new Violation(Rule.RecoveryHolds, $"no disk is stray, but {text}"));
