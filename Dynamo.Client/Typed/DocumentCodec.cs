@@ -17,7 +17,8 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
     private readonly Lazy<JsonTypeInfo<T>> _withoutDerived;
     private readonly StateLayouts _layouts;
     private readonly bool _checksReads;
-    private readonly bool _mayRound;
+    private readonly NumberPrecision? _precision;
+    private readonly bool _mayRespell;
     private readonly ConcurrentDictionary<HashSet<Type>, DocumentCodec<T>> _variants =
         new(HashSet<Type>.CreateSetComparer());
 
@@ -26,21 +27,22 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
         var contracts = new DocumentContracts(JsonValues.WebOptions(given), typeof(DerivedAttribute));
         var model = ModelCheck.Run(typeof(T), contracts);
         _checksReads = model.HasPopulatedMembers;
-        _mayRound = model.HasFractions;
+        _precision = model.Precision;
         _withoutDerived = new(() => (JsonTypeInfo<T>)contracts.WithoutDerived().GetTypeInfo(typeof(T)));
         _contract = (JsonTypeInfo<T>)contracts.Options.GetTypeInfo(typeof(T));
         _readingContract = (JsonTypeInfo<T>)CaseSensitiveNodes.ReadingOptions(contracts.Options).GetTypeInfo(typeof(T));
         _layouts = new StateLayouts(contracts.Options, comparedByJson: []);
     }
 
-    private DocumentCodec(DocumentCodec<T> original, HashSet<Type> comparedByJson)
+    private DocumentCodec(DocumentCodec<T> original, StateLayouts layouts, bool mayRespell)
     {
         _contract = original._contract;
         _readingContract = original._readingContract;
         _checksReads = original._checksReads;
-        _mayRound = original._mayRound;
+        _precision = original._precision;
         _withoutDerived = original._withoutDerived;
-        _layouts = new StateLayouts(_contract.Options, comparedByJson);
+        _layouts = layouts;
+        _mayRespell = mayRespell;
     }
 
     public string ContentType => JsonValues.ContentType;
@@ -52,7 +54,11 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
         Codecs.GetValue(options, static options => new DocumentCodec<T>(options));
 
     /// <summary>A codec with the same contracts, whose writes accept equal JSON for these types.</summary>
-    public DocumentCodec<T> ComparingByJson(HashSet<Type> types) => _variants.GetOrAdd(types, _ => new(this, types));
+    public DocumentCodec<T> ComparingByJson(HashSet<Type> types) =>
+        _variants.GetOrAdd(types, _ => new(this, new StateLayouts(_contract.Options, types), _mayRespell));
+
+    /// <summary>A codec with the same contracts, whose updates may change the case of a stored name.</summary>
+    public DocumentCodec<T> Respelling() => new(this, _layouts, mayRespell: true);
 
     /// <exception cref="NotSupportedException">A read would not restore the value.</exception>
     public ReadOnlyMemory<byte> Encode(T value)
@@ -93,12 +99,18 @@ internal sealed class DocumentCodec<T> : IDynamoCodec<T>
             "that, receive the collection in the constructor, and subscribe there.");
     }
 
-    /// <summary>Says why an update of a stored document, which <see cref="Decode"/> has read, would round a number.</summary>
-    /// <returns>Null: it would not.</returns>
-    public string? WhyRounds(ReadOnlyMemory<byte> bytes, ReadOnlyMemory<byte> written)
+    /// <summary>Says what an update would change unasked in a stored document, which <see cref="Decode"/> has read.</summary>
+    /// <returns>Null: it keeps every name and number.</returns>
+    public string? WhyAlters(ReadOnlyMemory<byte> bytes, ReadOnlyMemory<byte> written)
     {
-        if (!_mayRound) return null;
-        if (RoundedNumbers.FirstIn(JsonValues.WithoutBom(bytes.Span), written.Span, Rewrite) is not { } number) return null;
+        var stored = JsonValues.WithoutBom(bytes.Span);
+        if (!_mayRespell && RespelledNames.FirstIn(stored, written.Span, Rewrite) is var (name, respelled))
+        {
+            return $"the write would rename the field {name} to {respelled}: keep the stored name with "
+                + "[JsonPropertyName] or a naming policy, or migrate it with the codec's AllowRespelling()";
+        }
+        if (_precision is not { } precision) return null;
+        if (RoundedNumbers.FirstIn(stored, written.Span, Rewrite, precision) is not { } number) return null;
         return $"the write would round the stored number {number.Text} of the field '{number.Field}': "
             + "give that member a type with more digits, or make it a JsonElement";
 

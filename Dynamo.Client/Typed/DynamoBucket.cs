@@ -32,9 +32,9 @@ public sealed partial class DynamoBucket<T>
     /// <summary>Null: the codec is not the document codec.</summary>
     internal StoredNames? StoredNames => StoredNames.Of(_codec);
 
-    /// <returns>Null: an update of these values to the written one rounds none of their numbers.</returns>
-    internal string? WhyRounds(GetResult got, ReadOnlyMemory<byte> written) => _codec is DocumentCodec<T> document
-        ? got.Values.Select(value => document.WhyRounds(value, written)).FirstOrDefault(reason => reason is not null)
+    /// <returns>Null: an update of these values to the written one keeps their names and numbers.</returns>
+    internal string? WhyAlters(GetResult got, ReadOnlyMemory<byte> written) => _codec is DocumentCodec<T> document
+        ? got.Values.Select(value => document.WhyAlters(value, written)).FirstOrDefault(reason => reason is not null)
         : null;
 
     private bool RequiresLinearizable { get; init; }

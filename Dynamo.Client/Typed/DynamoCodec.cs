@@ -77,6 +77,18 @@ public static class DynamoCodec
         return DocumentCodec<T>.Of(ReadOnly(options)).ComparingByJson([.. comparedByJson]);
     }
 
+    /// <summary>
+    /// A copy of a document codec whose updates may store a field under the codec's spelling of its name, such as
+    /// <c>email</c> for a stored <c>Email</c>. Other codecs refuse that, because other readers may then miss the field.
+    /// </summary>
+    /// <remarks>An update is still refused if a declared index reads the field by its stored name.</remarks>
+    /// <param name="codec">The result of <see cref="Document{T}()"/>.</param>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    /// <exception cref="ArgumentException">The codec is of another kind.</exception>
+    public static IDynamoCodec<T> AllowRespelling<T>(this IDynamoCodec<T> codec) => codec is DocumentCodec<T> document
+        ? document.Respelling()
+        : throw new ArgumentException("only the codec of DynamoCodec.Document respells names", nameof(codec));
+
     /// <summary>Whether the codec is one of this package that returns a new array for each value.</summary>
     internal static bool MakesOwnBytes<T>(IDynamoCodec<T> codec) => codec is DocumentCodec<T> or TextCodec;
 

@@ -35,7 +35,7 @@ internal abstract class Update<T>(DynamoBucket<T> bucket, string key)
     {
         var current = bucket.Resolved(key, got);
         var change = Decide(current, round);
-        if (change is not null && (WhyHides(got) ?? bucket.WhyRounds(got, change.Bytes)) is { } reason)
+        if (change is not null && (WhyHides(got) ?? bucket.WhyAlters(got, change.Bytes)) is { } reason)
             throw new NotSupportedException($"{bucket.Subject(key)}: {reason}");
         return (current, change);
     }

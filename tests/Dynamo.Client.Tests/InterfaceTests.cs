@@ -87,7 +87,7 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
         await node.Client.DeclaredIndex("pascal", "city").FindPageAsync(Oslo);
         // A running client learns of an index only with its next directory.
         await using var client = await node.Cluster.ConnectAsync();
-        var renaming = client.Bucket("pascal", DynamoCodec.Document<User>());
+        var renaming = client.Bucket("pascal", DynamoCodec.Document<User>().AllowRespelling());
         var keeping = client.Bucket("pascal", DynamoCodec.Document<User>(Codecs.DeclaredNames.Options));
 
         var refusal = await Assert.ThrowsAsync<NotSupportedException>(() => renaming.UpdateAsync("u1", user => user!));

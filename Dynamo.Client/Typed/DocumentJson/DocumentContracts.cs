@@ -70,13 +70,14 @@ internal sealed class DocumentContracts
         }),
     };
 
-    // As in the serializer, an override does not inherit [JsonIgnore].
+    // As in the serializer, neither an override nor a derived type inherits [JsonIgnore].
     private static JsonIgnoreCondition? IgnoreConditionOf(ICustomAttributeProvider? member) =>
         (member as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>(inherit: false)?.Condition;
 
-    private static bool MayBeOmitted(JsonPropertyInfo property)
+    private static bool MayBeOmitted(JsonPropertyInfo property, JsonTypeInfo owner)
     {
-        var condition = IgnoreConditionOf(property.AttributeProvider) ?? property.Options.DefaultIgnoreCondition;
+        var condition = IgnoreConditionOf(property.AttributeProvider) ?? IgnoreConditionOf(owner.Type)
+            ?? property.Options.DefaultIgnoreCondition;
         if (condition != JsonIgnoreCondition.WhenWritingNull) return condition != JsonIgnoreCondition.Never;
         // A reference may be null whatever its annotation says.
         return !property.PropertyType.IsValueType || Nullable.GetUnderlyingType(property.PropertyType) is not null;
@@ -117,7 +118,7 @@ internal sealed class DocumentContracts
     {
         if (property.AssociatedParameter is not null)
         {
-            if (MayBeOmitted(property)) property.IsRequired = false;
+            if (MayBeOmitted(property, owner)) property.IsRequired = false;
         }
         else if (IgnoreConditionOf(property.AttributeProvider) == JsonIgnoreCondition.Always)
         {

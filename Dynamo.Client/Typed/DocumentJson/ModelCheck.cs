@@ -47,9 +47,9 @@ internal sealed class ModelCheck
     /// <summary>Whether a read populates a member of the model, at any depth.</summary>
     public bool HasPopulatedMembers { get; private set; }
 
-    /// <summary>Whether the model has a <c>float</c>, a <c>double</c> or a <c>decimal</c>, at any depth.</summary>
-    public bool HasFractions => _visited.Select(visit => Nullable.GetUnderlyingType(visit.Type) ?? visit.Type)
-        .Any(type => type == typeof(float) || type == typeof(double) || type == typeof(decimal));
+    /// <summary>That of the model's coarsest numeric type, at any depth. Null: no type has fractions.</summary>
+    public NumberPrecision? Precision =>
+        NumberPrecision.CoarsestOf(_visited.Select(visit => Nullable.GetUnderlyingType(visit.Type) ?? visit.Type));
 
     /// <exception cref="NotSupportedException">The model has faults. The message lists each with its cure.</exception>
     public static ModelCheck Run(Type model, DocumentContracts contracts)

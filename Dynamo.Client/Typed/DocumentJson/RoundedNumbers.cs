@@ -8,37 +8,32 @@ namespace Dynamo.Client.Typed.DocumentJson;
 /// <summary>Finds a number that a rewrite of a document rounds, by comparing the two texts field by field.</summary>
 internal static class RoundedNumbers
 {
-    // Even a float keeps a number of so many characters, unless it has a negative exponent.
-    private const int SafeLength = 6;
-
-    // Below this, a decimal has fewer digits than a double, and so rounds a number by more.
-    private const float Tiny = 1e-12f;
-
     // No name has it unescaped.
     private const char Separator = '\n';
 
-    private static readonly JsonReaderOptions Lenient =
-        new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip, MaxDepth = int.MaxValue };
+    private static readonly Comparer<Number> ByValue = Comparer<Number>.Create((a, b) => a.Double.CompareTo(b.Double));
 
     /// <param name="stored">Valid JSON.</param>
     /// <param name="written">The document after an update, which may have replaced the number on purpose.</param>
     /// <param name="rewrite">Reads and writes the stored document without a change.</param>
+    /// <param name="precision">That of the model's coarsest numeric type.</param>
     /// <returns>Null: no stored number is replaced by a nearby one.</returns>
-    public static Number? FirstIn(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> written, Func<byte[]> rewrite)
+    public static Number? FirstIn(
+        ReadOnlySpan<byte> stored, ReadOnlySpan<byte> written, Func<byte[]> rewrite, NumberPrecision precision)
     {
-        if (!HasLongNumber(stored)) return null;
+        if (!HasLongNumber(stored, precision.SafeDigits)) return null;
         var (storedNumbers, rewrittenNumbers) = (NumbersIn(stored), NumbersIn(rewrite()));
         if (storedNumbers.SequenceEqual(rewrittenNumbers)) return null;
         var sharedPaths = storedNumbers.Select(number => number.Path).ToHashSet();
         sharedPaths.IntersectWith(rewrittenNumbers.Select(number => number.Path));
         var (before, after) = (BySlot(storedNumbers, sharedPaths), BySlot(rewrittenNumbers, sharedPaths));
         var updated = BySlot(NumbersIn(written), sharedPaths);
-        var nearby = after.ToLookup(entry => (entry.Key.Path, entry.Value.Vicinity), entry => entry.Value);
+        var sortedByPath = after.GroupBy(entry => entry.Key.Path, entry => entry.Value)
+            .ToDictionary(numbers => numbers.Key, numbers => numbers.Order(ByValue).ToArray());
         foreach (var (slot, lost) in before.Where(entry => !after.ContainsKey(entry.Key)))
         {
-            // A number halfway between two floats may be rounded into the vicinity of either.
-            float[] vicinities = [MathF.BitDecrement(lost.Vicinity), lost.Vicinity, MathF.BitIncrement(lost.Vicinity)];
-            var rounded = NearestTo(lost, [.. vicinities.SelectMany(vicinity => nearby[(slot.Path, vicinity)])]);
+            var rounded = NearestTo(lost, sortedByPath.GetValueOrDefault(slot.Path, []));
+            rounded.RemoveAll(number => !precision.MayRound(lost.Double, number.Double));
             if (rounded.Any(number => IsSpellingOf(lost, number))) continue;
             // Equal numbers at one path cannot be told apart, so any that the update keeps may be the rounded one.
             if (rounded.Any(number => updated.ContainsKey(new(slot.Path, number.Value, Occurrence: 0)))) return lost;
@@ -47,10 +42,19 @@ internal static class RoundedNumbers
     }
 
     // Numbers with more digits than a double has may be equally near.
-    private static Number[] NearestTo(Number stored, Number[] numbers)
+    private static List<Number> NearestTo(Number stored, Number[] sorted)
     {
-        var least = numbers.Min(number => (double?)number.DistanceTo(stored));
-        return [.. numbers.Where(number => number.DistanceTo(stored) == least)];
+        var found = Array.BinarySearch(sorted, stored, ByValue);
+        var above = found < 0 ? ~found : found;
+        var least = Math.Min(DistanceAt(above - 1), DistanceAt(above));
+        List<Number> nearest = [];
+        for (var i = above - 1; i >= 0 && DistanceAt(i) == least; i--) nearest.Add(sorted[i]);
+        for (var i = above; i < sorted.Length && DistanceAt(i) == least; i++) nearest.Add(sorted[i]);
+        // A number beyond the type's range may have become an infinity.
+        nearest.AddRange(sorted.Take(1).Concat(sorted.TakeLast(1)).Where(end => double.IsInfinity(end.Double)));
+        return nearest;
+
+        double DistanceAt(int i) => i >= 0 && i < sorted.Length ? sorted[i].DistanceTo(stored) : double.PositiveInfinity;
     }
 
     // A rewrite may spell a name in another way, so the paths that only one text has count as one.
@@ -71,12 +75,12 @@ internal static class RoundedNumbers
         return isFloat && (stored.Is(written.Single, "G9") || stored.Is(widened, "R") || stored.Is(widened, "G17"));
     }
 
-    private static bool HasLongNumber(ReadOnlySpan<byte> json)
+    private static bool HasLongNumber(ReadOnlySpan<byte> json, int safeLength)
     {
-        var reader = new Utf8JsonReader(json, Lenient);
+        var reader = new Utf8JsonReader(json, JsonValues.Lenient);
         while (reader.Read())
         {
-            var isLong = reader.ValueSpan.Length > SafeLength || reader.ValueSpan.LastIndexOf((byte)'-') > 0;
+            var isLong = reader.ValueSpan.Length > safeLength || reader.ValueSpan.ContainsAny("eE"u8);
             if (isLong && SingleAt(reader) is not null) return true;
         }
         return false;
@@ -86,7 +90,7 @@ internal static class RoundedNumbers
     private static List<Number> NumbersIn(ReadOnlySpan<byte> json)
     {
         var numbers = new List<Number>();
-        var reader = new Utf8JsonReader(json, Lenient);
+        var reader = new Utf8JsonReader(json, JsonValues.Lenient);
         var parents = new Stack<string>();
         var path = "";
         while (reader.Read())
@@ -98,7 +102,8 @@ internal static class RoundedNumbers
                 path = single is null ? parents.Peek() + Separator + Encoding.UTF8.GetString(reader.ValueSpan) : parents.Peek();
             if (single is null) continue;
             var text = Encoding.UTF8.GetString(reader.ValueSpan);
-            if (SortKeyFormat.EncodeNumber(text) is not { } value) continue;
+            var value = SortKeyFormat.EncodeNumber(text) ?? (float.IsInfinity(single.Value) ? text : null);
+            if (value is null) continue;
             var field = path[(path.LastIndexOf(Separator) + 1)..];
             numbers.Add(new(field, path.ToUpperInvariant(), text, value, single.Value));
         }
@@ -116,12 +121,9 @@ internal static class RoundedNumbers
     /// <param name="Single">The nearest float.</param>
     public sealed record Number(string Field, string Path, string Text, string Value, float Single)
     {
-        /// <summary>The same for a number and its rounded value, or the next float.</summary>
-        public float Vicinity => Math.Abs(Single) < Tiny ? 0 : Single;
-
         public double Double { get; } = double.Parse(Text, CultureInfo.InvariantCulture);
 
-        public double DistanceTo(Number other) => Math.Abs(Double - other.Double);
+        public double DistanceTo(Number other) => Double == other.Double ? 0 : Math.Abs(Double - other.Double);
 
         /// <summary>Whether the other number has this value when it is printed in that format.</summary>
         public bool Is(IFormattable other, string format) =>

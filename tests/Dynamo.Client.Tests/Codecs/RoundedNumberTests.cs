@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -15,7 +16,7 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
     [Theory]
     [InlineData("""{"level":9007199254740993}""", "9007199254740993 of the field 'level'")]
     [InlineData("""{"level":"9007199254740993"}""", "9007199254740993 of the field 'level'")]
-    [InlineData("""{"Level":0.1234567890123456789}""", "0.1234567890123456789 of the field 'Level'")]
+    [InlineData("""{"level":0.1234567890123456789}""", "0.1234567890123456789 of the field 'level'")]
     [InlineData("""{"samples":[1,null,0.123456789]}""", "0.123456789 of the field 'samples'")]
     [InlineData("""{"parts":{"a":{"level":1.0e-400}}}""", "1.0e-400 of the field 'level'")]
     [InlineData("""{"cost":0.123456789012345678901234567891}""", "0.123456789012345678901234567891 of the field 'cost'")]
@@ -104,18 +105,55 @@ public sealed class RoundedNumberTests(OneNode node) : IClassFixture<OneNode>
     public Task A_model_whose_only_fractions_are_keys_is_checked_too() =>
         AssertRefusedAsync<Dictionary<double, int>>("""{"9007199254740993":1}""", counts => new(counts!) { [1] = 5 });
 
-    private async Task<T> UpdatedAsync<T>(string stored, Func<T?, T> change)
+    [Fact]
+    public async Task Every_numeric_type_is_checked_at_its_own_precision()
     {
-        var bucket = node.Client.Bucket("readings", DynamoCodec.Document<T>());
+        await AssertRoundsAsync<Half>(kept: "0.125", rounded: "2049");
+        await AssertRoundsAsync<Decimal32>(kept: "1234567", rounded: "1.00000049");
+        await AssertRoundsAsync<Decimal64>(kept: "12345678901234.56", rounded: "12345678901234567.89");
+        await AssertRoundsAsync<Decimal128?>(kept: "0.1234567890123456789", rounded: "0.1234567890123456789012345678901234567891");
+
+        async Task AssertRoundsAsync<T>(string kept, string rounded)
+        {
+            await UpdatedAsync<T[]>($"[{kept}]", numbers => numbers!);
+            await AssertRefusedAsync<T[]>($"[{rounded}]", numbers => numbers!, rounded);
+        }
+    }
+
+    [Fact]
+    public async Task A_number_does_not_become_an_infinity()
+    {
+        var codec = DynamoCodec.Document<float[]>(new() { NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals });
+
+        var refusal = await Assert.ThrowsAsync<NotSupportedException>(() => UpdatedAsync("[1,1e39]", numbers => numbers!, codec));
+
+        Assert.Contains("would round the stored number 1e39", refusal.Message, StringComparison.Ordinal);
+        await UpdatedAsync("""["Infinity","NaN",0.10000000000000001]""", numbers => numbers!, codec);
+    }
+
+    [Fact]
+    public async Task A_migration_of_a_name_does_not_round_its_number()
+    {
+        var codec = DynamoCodec.Document<Reading>().AllowRespelling();
+
+        var refusal = await Assert.ThrowsAsync<NotSupportedException>(
+            () => UpdatedAsync("""{"Level":0.1234567890123456789}""", Noted, codec));
+
+        Assert.Contains("0.1234567890123456789 of the field 'Level'", refusal.Message, StringComparison.Ordinal);
+    }
+
+    private async Task<T> UpdatedAsync<T>(string stored, Func<T?, T> change, IDynamoCodec<T>? codec = null)
+    {
+        var bucket = node.Client.Bucket("readings", codec ?? DynamoCodec.Document<T>());
         await node.Client.OverwriteAsync(new(_key, bucket.Name), Encoding.UTF8.GetBytes(stored));
         return (await bucket.UpdateAsync(_key, change)).Value!;
     }
 
-    private async Task AssertRefusedAsync<T>(string stored, Func<T?, T> change)
+    private async Task AssertRefusedAsync<T>(string stored, Func<T?, T> change, string number = "9007199254740993")
     {
         var refusal = await Assert.ThrowsAsync<NotSupportedException>(() => UpdatedAsync(stored, change));
 
-        Assert.Contains("would round the stored number 9007199254740993", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"would round the stored number {number}", refusal.Message, StringComparison.Ordinal);
     }
 
     private static Reading Noted(Reading? reading) => reading! with { Note = "seen" };
