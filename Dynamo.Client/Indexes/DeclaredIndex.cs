@@ -23,6 +23,9 @@ public sealed class DeclaredIndex
     /// <exception cref="DynamoUnavailableException">
     /// The index was not complete in time, or was behind and has not caught up (index-not-ready).
     /// </exception>
+    /// <exception cref="DynamoFormatException">
+    /// The lookup would leave out a record with its term, which has too many terms or an unreadable sort field.
+    /// </exception>
     /// <exception cref="DynamoException">The entries or a record cannot be read.</exception>
     public IAsyncEnumerable<DynamoItem> FindAsync(IndexQuery query, CancellationToken cancellation = default)
     {

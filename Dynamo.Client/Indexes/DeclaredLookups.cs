@@ -59,11 +59,36 @@ internal sealed class DeclaredLookups(DynamoClient client, string bucket, string
         async Task<QueryPage> ReadAsync(OpenGeneration open, IndexSelection selection, bool mayBeStale)
         {
             var (records, next) = await open.Reader.PageAsync(selection, token, stop).ConfigureAwait(false);
+            // The page has shown that the index is complete, so every unreadable record has its entry.
+            if (await FindOmittedAsync(open, query, stop).ConfigureAwait(false) is { } omitted)
+            {
+                if (!query.AllowStale) throw Refusal(open.Definition, omitted, query);
+                mayBeStale = true;
+            }
             var items = records.Select(record => record.Change)
                 .Select(change => new DynamoItem(change.Key, change.Result with { MayBeStale = mayBeStale }));
             return new([.. items], next) { MayBeStale = mayBeStale };
         }
     }
+
+    private static async Task<DynamoChange?> FindOmittedAsync(OpenGeneration open, IndexQuery query, CancellationToken stop)
+    {
+        if (query.IsUnreadable) return null;
+        var index = open.Definition;
+        foreach (var sort in UnreadableSorts.ToCheck(FieldTerm.Of(index.Declaration, query.Term), query.IsRange))
+        {
+            var omitted = await open.Reader.FindUnreadableAsync(
+                layout => layout.QueryOf(FieldTerms.UnreadableKey, all => all with { From = sort, To = sort }),
+                record => index.WhyOmits(record.Change.Result, query) is not null, stop, query.Party).ConfigureAwait(false);
+            if (omitted is not null) return omitted.Change;
+        }
+        return null;
+    }
+
+    private static DynamoFormatException Refusal(FieldDefinition index, DynamoChange omitted, IndexQuery query) => new(
+        $"the index {index} would leave out the record {omitted.Key}, which has the term "
+        + $"({index.WhyOmits(omitted.Result, query)}): repair or delete the record, or allow a stale result",
+        omitted.Result.Context);
 
     // The index may have been declared since the client's last directory.
     private async Task<OpenGeneration> OpenAsync(bool isFresh, CancellationToken stop, object? party = null)

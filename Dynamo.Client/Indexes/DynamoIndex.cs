@@ -73,7 +73,8 @@ public sealed class DynamoIndex<T>
             var mayBeStale = await _freshness.PrepareLookupAsync(catchUp, party: null, cancellation).ConfigureAwait(false);
             var (records, next) = await _reader.PageAsync(new(term, select), token, cancellation).ConfigureAwait(false);
             // The page has shown that the index is complete, so every record has been tried.
-            var unreadable = await _reader.FindUnreadableAsync(cancellation).ConfigureAwait(false);
+            var unreadable = await _reader.FindUnreadableAsync(layout => new(layout.Unreadable), _ => true, cancellation)
+                .ConfigureAwait(false);
             if (unreadable is not null && !AllowsStale) throw Refusal(unreadable);
             mayBeStale |= unreadable is not null;
             var matches = records.Select(record => FunctionDefinition<T>.MatchOf(record).Marked(mayBeStale));

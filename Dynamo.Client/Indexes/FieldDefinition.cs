@@ -37,18 +37,32 @@ internal sealed class FieldDefinition(IndexGeneration generation)
             siblings.SelectMany(sibling => sibling.Terms, (of, term) => layout.EntryOf(change.Key, term.Key, of.Sort));
         var fault = change.Result.Data.Count > 0 ? "the value is of a data type"
             : Array.Find(siblings, sibling => sibling.Fault is not null)?.Fault;
-        if (fault is not null) entries = entries.Append(layout.EntryOf(change.Key, FieldTerms.UnreadableKey, default));
+        if (fault is not null)
+        {
+            var sorts = siblings.Where(sibling => sibling.Fault is not null).SelectMany(UnreadableSorts.Of)
+                .DefaultIfEmpty(UnreadableSorts.NoLookup);
+            entries = entries.Concat(sorts.Select(sort => layout.EntryOf(change.Key, FieldTerms.UnreadableKey, sort)));
+        }
         return new(change, Distinct([.. entries]), IsCertain: true, fault);
     }
 
     private static DynamoKey[] Distinct(DynamoKey[] entries) => entries.Length > 1 ? [.. entries.Distinct()] : entries;
 
     /// <summary>The value has the query's term, and is within its bounds.</summary>
-    public bool Matches(ReadOnlyMemory<byte> value, IndexQuery query)
+    public bool Matches(ReadOnlyMemory<byte> value, IndexQuery query) => IsMatch(FieldTerms.Of(Declaration, value), query);
+
+    /// <summary>Says why a lookup does not find a record that has its term, and that may be within its bounds.</summary>
+    /// <returns>Null: the lookup finds the record, or the record is no match.</returns>
+    public string? WhyOmits(GetResult record, IndexQuery query)
     {
-        var found = FieldTerms.Of(Declaration, value);
-        var bounds = SelectionOf(query).Select!(new(default(DynamoKey))).ToRange();
-        return found.Has(FieldTerm.Of(Declaration, query.Term)) && bounds.Contains(DynamoSortKey.FromText(found.Sort).Bytes.Span);
+        if (record.Values.Any(value => Matches(value, query))) return null;
+        foreach (var value in record.Values)
+        {
+            var whole = FieldTerms.Of(Declaration, value, maxTerms: value.Length);
+            if (IsMatch(whole, query)) return $"{Declaration.Path} has more than {FieldTerms.MaxTerms} terms";
+            if (whole.HasUnreadableSort && whole.Has(FieldTerm.Of(Declaration, query.Term))) return whole.Fault;
+        }
+        return null;
     }
 
     /// <exception cref="DynamoBadRequestException">
@@ -58,7 +72,7 @@ internal sealed class FieldDefinition(IndexGeneration generation)
     {
         if (query.IsUnreadable)
         {
-            return (query.Prefix ?? query.From ?? query.Above ?? query.To ?? query.Below) is null
+            return !query.IsRange
                 ? new(FieldTerms.UnreadableKey, all => all with { Limit = query.Limit })
                 : throw new DynamoBadRequestException(
                     "unreadable values have no sort key, so their lookup takes no bounds");
@@ -83,6 +97,12 @@ internal sealed class FieldDefinition(IndexGeneration generation)
         {
             Filter = record => !term.SharesKey || record.Change.Result.Values.Any(value => Matches(value, query)),
         };
+    }
+
+    private bool IsMatch(FieldTerms found, IndexQuery query)
+    {
+        var bounds = SelectionOf(query).Select!(new(default(DynamoKey))).ToRange();
+        return found.Has(FieldTerm.Of(Declaration, query.Term)) && bounds.Contains(DynamoSortKey.FromText(found.Sort).Bytes.Span);
     }
 
     private DynamoSortKey? Bound(string name, string? text, IndexSortType type)

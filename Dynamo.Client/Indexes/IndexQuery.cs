@@ -38,6 +38,7 @@ public sealed record IndexQuery(string Term)
 
     /// <summary>
     /// Reads an index that is behind as it is, and marks the result. Otherwise the lookup first catches up, or fails.
+    /// Also marks a page that leaves out a record with too many terms or an unreadable sort field, which would fail.
     /// </summary>
     public bool AllowStale { get; init; }
 
@@ -48,6 +49,8 @@ public sealed record IndexQuery(string Term)
     internal object? Party { get; init; }
 
     internal bool IsUnreadable { get; private init; }
+
+    internal bool IsRange => (Prefix ?? From ?? Above ?? To ?? Below) is not null;
 
     /// <summary>All matches of a term.</summary>
     public static implicit operator IndexQuery(string term) => new(term);

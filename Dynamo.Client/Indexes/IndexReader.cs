@@ -130,16 +130,22 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
         }
     }
 
-    /// <summary>Finds a record in <see cref="IndexLayout.Unreadable"/> that still cannot be read; null: there is none.</summary>
-    public async Task<IndexedRecord?> FindUnreadableAsync(CancellationToken stop)
+    /// <summary>Finds a record that still has one of the entries, and that the caller looks for; null: there is none.</summary>
+    /// <param name="entries">Selects entries of unreadable records.</param>
+    /// <param name="isWanted">Judges each such record.</param>
+    /// <param name="stop">Cancels the search.</param>
+    /// <param name="party">See <see cref="RequestSettings.Party"/>.</param>
+    public async Task<IndexedRecord?> FindUnreadableAsync(
+        Func<IndexLayout, DynamoQuery> entries, Func<IndexedRecord, bool> isWanted, CancellationToken stop,
+        object? party = null)
     {
-        var store = await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false);
-        var query = new DynamoQuery(store.Layout.Unreadable) { Limit = UnreadableEntriesPerPage };
+        var store = await IndexStore.OpenAsync(client, definition, stop, party).ConfigureAwait(false);
+        var query = entries(store.Layout) with { Limit = UnreadableEntriesPerPage };
         for (var token = ""; token is not null;)
         {
             var page = await client.QueryPageAsync(query, token, store.Majority, stop).ConfigureAwait(false);
             var matches = await _checks.MatchAsync(store, [.. page.Items], expectsDead: false).ConfigureAwait(false);
-            if (matches.Count > 0) return matches.Values.First();
+            if (matches.Values.FirstOrDefault(isWanted) is { } record) return record;
             token = page.Next;
         }
         return null;

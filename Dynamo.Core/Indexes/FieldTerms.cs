@@ -28,23 +28,31 @@ internal sealed record FieldTerms(FieldTerm[] Terms, string Sort = "", string? F
     /// <summary>The key of the term under which unreadable values are found.</summary>
     public const string UnreadableKey = "unreadable";
 
+    /// <summary>A value has entries for only so many terms.</summary>
+    public const int MaxTerms = 1000;
+
     /// <summary>As a part of a tuple.</summary>
     public const int MaxSortBytes = 512;
 
-    private const int MaxTerms = 1000;
     private const int MaxDepth = 256;
     private static readonly JsonDocumentOptions Json = new() { MaxDepth = MaxDepth };
 
     private static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd"];
 
-    public static FieldTerms Of(IndexDeclaration index, ReadOnlyMemory<byte> value)
+    /// <summary>The value has terms beyond <see cref="Terms"/>.</summary>
+    public bool HasMoreTerms { get; private init; }
+
+    /// <summary>The value has a sort field, which <see cref="Sort"/> lacks.</summary>
+    public bool HasUnreadableSort { get; private init; }
+
+    public static FieldTerms Of(IndexDeclaration index, ReadOnlyMemory<byte> value, int maxTerms = MaxTerms)
     {
         var json = value.Span.StartsWith(Encoding.UTF8.Preamble) ? value[3..] : value;
         try
         {
             using var document = JsonDocument.Parse(json, Json);
             return document.RootElement.ValueKind is JsonValueKind.Object or JsonValueKind.Array
-                ? Of(index, document.RootElement) : new([], Fault: "the value is no JSON object");
+                ? Of(index, document.RootElement, maxTerms) : new([], Fault: "the value is no JSON object");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
@@ -90,26 +98,28 @@ internal sealed record FieldTerms(FieldTerm[] Terms, string Sort = "", string? F
 
     public bool Has(FieldTerm asked) => Array.Exists(Terms, term => term == asked || term == asked with { Text = null });
 
-    private static FieldTerms Of(IndexDeclaration index, JsonElement root)
+    private static FieldTerms Of(IndexDeclaration index, JsonElement root, int maxTerms)
     {
-        var fields = Find(root, index.Path).Take(MaxTerms + 1).ToArray();
+        var fields = Find(root, index.Path).Take(maxTerms + 1).ToArray();
         FieldTerm[] terms =
         [
-            .. from field in fields.Take(MaxTerms)
+            .. from field in fields.Take(maxTerms)
                where field.ValueKind != JsonValueKind.Object
                let term = FieldTerm.Of(index, TextOf(field))
                select field.ValueKind == JsonValueKind.Number ? term with { Text = null } : term,
         ];
-        var fault = fields.Length > MaxTerms ? $"{index.Path} has more than {MaxTerms} terms"
+        var fault = fields.Length > maxTerms ? $"{index.Path} has more than {maxTerms} terms"
             : terms.Length < fields.Length ? $"{index.Path} is an object" : null;
+        var found = new FieldTerms(terms, Fault: fault) { HasMoreTerms = fields.Length > maxTerms };
         if (terms.Length == 0 || index.SortPath is null
             || Find(root, index.SortPath).Take(2).ToArray() is not [_, ..] sorts)
-            return new(terms, Fault: fault);
+            return found;
         if (sorts is not [{ ValueKind: not JsonValueKind.Object } only]
             || EncodeSort(index.SortType, TextOf(only), index.ReadsHourOffsets) is not { } sort)
-            return new(terms, Fault: $"{index.SortPath} is not {Expected(index.SortType)}");
+            return found with { Fault = $"{index.SortPath} is not {Expected(index.SortType)}", HasUnreadableSort = true };
         return SortKeyFormat.Join([Encoding.UTF8.GetBytes(sort)]).Length > MaxSortBytes
-            ? new(terms, Fault: $"{index.SortPath} is longer than {MaxSortBytes} bytes") : new(terms, sort, fault);
+            ? found with { Fault = $"{index.SortPath} is longer than {MaxSortBytes} bytes", HasUnreadableSort = true }
+            : found with { Sort = sort };
     }
 
     private static string TextOf(JsonElement field) =>

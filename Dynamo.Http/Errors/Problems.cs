@@ -32,7 +32,8 @@ internal static class Problems
     private static int? StatusOf(DynamoException e) => e.Code switch
     {
         FailureCodes.NoIndex => 404,
-        FailureCodes.UpdateFailed or FailureCodes.RecordTooLarge or FailureCodes.NotLinearizable => 409,
+        FailureCodes.UpdateFailed or FailureCodes.RecordTooLarge or FailureCodes.NotLinearizable
+            or FailureCodes.BadFormat => 409,
         FailureCodes.CursorExpired => 410,
         FailureCodes.ConditionFailed => 412,
         FailureCodes.ValueTooLarge => 413,

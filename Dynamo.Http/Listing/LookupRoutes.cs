@@ -22,7 +22,7 @@ internal sealed class LookupRoutes(NodeAccess node)
         new("catch-up", ParameterPlace.Query, typeof(bool), "true: wait until the index has all earlier writes."),
         RequestOptions.AllowStale with
         {
-            Description = "true: read an index that is behind without catching up, and mark the response.",
+            Description = "true: read an index that is behind, or that leaves out a record, and mark the response.",
         },
         .. QueryRoutes.Range, .. RequestOptions.Timeout,
     ];
@@ -41,7 +41,9 @@ internal sealed class LookupRoutes(NodeAccess node)
             Answers =
             [
                 new(200, "A page of matches.", typeof(QueryDocument), MediaTypes.Json) { Headers = [ResponseHeaders.Stale] },
-                Failures.NoIndex, .. Failures.Request,
+                Failures.NoIndex,
+                Failures.Problem(409, "A record with the term has too many terms, or a sort field that a range cannot read."),
+                .. Failures.Request,
             ],
         },
     ];

@@ -18,7 +18,7 @@ public sealed class IndexTests(HttpNode node) : IClassFixture<HttpNode>
         await SendAsync("PUT", $"{bucket}/keys/c3", "{'city':'Oslo','orders':'many'}");
 
         Assert.Equal("c2 c1 c3", await FindAsync("term=Oslo&descending=true&catch-up=true"));
-        Assert.Equal("c1", await FindAsync("term=Oslo&below=12"));
+        HttpNode.AssertProblem(await node.GetAsync($"{index}?term=Oslo&below=12"), 409, "c3, which has the term");
         Assert.Equal("c1", await FindAsync("term=Oslo&below=12&allow-stale=true"));
         Assert.Equal(("c2", ""), (await FindAsync("term=1.10"), await FindAsync("term=1.1")));
         Assert.Equal("c3", await FindAsync("unreadable=true"));
