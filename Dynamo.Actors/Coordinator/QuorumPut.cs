@@ -270,6 +270,7 @@ internal sealed class QuorumPut : QuorumRequest
         // Logs with exponential back-off: at 1, 2, 4, … siblings over the limit.
         if (!BitOperations.IsPow2(siblings - limit)) return;
         Context.Log.Warning(
-            "key {0} has {1} siblings, more than {2}: check that writers send contexts", Key, siblings, limit);
+            "a key of bucket {0} has {1} siblings, more than {2}: check that writers send contexts; "
+            + "'dynamo admin top' names the key", Key.Bucket, siblings, limit);
     }
 }

@@ -32,7 +32,7 @@ internal sealed class BatchSpans
 
     public void End(Exception? failure)
     {
-        foreach (var span in _spans) TraceParent.End(span, failure?.Message);
+        foreach (var span in _spans) TraceParent.End(span, failure?.GetType().Name);
     }
 
     private static void Add(ref BatchSpans? all, TraceParent? trace, string what, NodeId self)

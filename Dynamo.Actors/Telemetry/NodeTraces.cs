@@ -9,6 +9,10 @@ internal static class NodeTraces
 {
     private static readonly ActivitySource Source = new(NodeMetrics.MeterName, ProductVersion.Text);
 
+    /// <summary>Begins the span of an HTTP request, which becomes the current one.</summary>
+    /// <inheritdoc cref="Coordinate" path="/returns"/>
+    public static Activity? Serve(ActivityContext parent) => Source.StartActivity("HTTP", ActivityKind.Server, parent);
+
     /// <returns>Null: the request is not traced, or nobody listens here.</returns>
     public static Activity? Coordinate(ClientRequest request, NodeId self) => request.Trace?.Begin(Source, $"coordinate {request.Operation}", ActivityKind.Server)?
         .SetTag("dynamo.node", self.Name).SetTag("dynamo.bucket", request.Key.Bucket);

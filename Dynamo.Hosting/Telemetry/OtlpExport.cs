@@ -33,7 +33,7 @@ internal sealed class OtlpExport(DynamoSettings settings, NodeLoggers loggers) :
             reader.PeriodicExportingMetricReaderOptions.ExportIntervalMilliseconds = (int)settings.Telemetry.MetricsInterval.TotalMilliseconds;
         }).Build());
         // A request is traced if whoever sent it traces it; over HTTP, by its header 'traceparent'.
-        _parts.Add(Sdk.CreateTracerProviderBuilder().ConfigureResource(Describe).AddSource(NodeMetrics.MeterName, $"{NodeMetrics.MeterName}.*", "Microsoft.AspNetCore")
+        _parts.Add(Sdk.CreateTracerProviderBuilder().ConfigureResource(Describe).AddSource(NodeMetrics.MeterName, $"{NodeMetrics.MeterName}.*")
             .SetSampler(new ParentBasedSampler(new AlwaysOffSampler())).AddOtlpExporter(otlp => Set(otlp, "v1/traces")).Build());
         return Task.CompletedTask;
     }

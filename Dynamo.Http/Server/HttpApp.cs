@@ -66,7 +66,7 @@ internal static class HttpApp
         });
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.Services
-            .AddSingleton<ILoggerFactory>(loggers)
+            .AddTelemetryWithoutKeys(loggers)
             .AddSingleton<IHostLifetime, NoLifetime>()
             .AddSingleton(new ConnectionLimit(
                 settings.Http.MaxConnections, TimeProvider.System, loggers.CreateLogger<ConnectionLimit>()))
@@ -94,6 +94,7 @@ internal static class HttpApp
             if (mode.Value.WillStop && !HttpProtocol.IsHttp2(http.Request.Protocol)) http.Response.Headers.Connection = "close";
             return next(http);
         });
+        app.Use(RequestTelemetry.Tracing);
         app.UseMiddleware<ErrorAnswers>();
         app.Use(ProbeConnection.Guarding);
         app.Use(new StrangerGuard(audience, settings.Network.HttpHosts.Add(node.Self.Host)).Guarding);

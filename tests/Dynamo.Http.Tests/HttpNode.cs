@@ -37,7 +37,7 @@ public sealed class HttpNode : IAsyncLifetime
     {
     }
 
-    internal HttpNode(string hocon)
+    internal HttpNode(string hocon, Action<IServiceCollection>? configure = null)
     {
         var config = NodeConfig.Parse($$"""
             dynamo { node.name = n1, storage.engine = memory, bucket.n = 1, bucket.r = 1, bucket.w = 1, limits.value-bytes = 64KiB, request.timeout = 30s }
@@ -47,6 +47,7 @@ public sealed class HttpNode : IAsyncLifetime
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Services.AddDynamoNode(config).AddDynamoHttp(config.Settings);
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout += config.Settings.Http.ShutdownDelay);
+        configure?.Invoke(builder.Services);
         _host = builder.Build();
     }
 
