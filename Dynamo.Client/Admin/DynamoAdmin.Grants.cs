@@ -43,25 +43,43 @@ public sealed partial class DynamoAdmin
         NodeAddress contact, Grant grant, TimeSpan timeout, CancellationToken cancellation = default) =>
         new GrantKeeper(_nodes, contact, timeout, cancellation).ChangeAsync(_ => new([grant]));
 
-    /// <summary>Revokes a grant, whatever its right, and waits until every reachable node enforces that.</summary>
-    /// <inheritdoc cref="GrantAsync" path="/exception"/>
+    /// <summary>Revokes a grant, whatever its right, and waits until every node enforces that.</summary>
+    /// <exception cref="DynamoBadRequestException">The change is invalid.</exception>
+    /// <exception cref="DynamoUnavailableException">A node may still enforce the former grants. Repeat the call.</exception>
     public Task<GrantReport> RevokeAsync(
         NodeAddress contact, Grant grant, TimeSpan timeout, CancellationToken cancellation = default) =>
-        GrantAsync(contact, grant with { Right = AccessRight.None }, timeout, cancellation);
+        DemandAllAsync(GrantAsync(contact, grant with { Right = AccessRight.None }, timeout, cancellation));
 
     /// <summary>Revokes all grants of a credential, which leaves it with no access.</summary>
-    /// <inheritdoc cref="GrantAsync" path="/exception"/>
+    /// <inheritdoc cref="RevokeAsync" path="/exception"/>
     public Task<GrantReport> RevokeAllAsync(
         NodeAddress contact, string credential, TimeSpan timeout, CancellationToken cancellation = default) =>
-        new GrantKeeper(_nodes, contact, timeout, cancellation).ChangeAsync(all =>
+        DemandAllAsync(new GrantKeeper(_nodes, contact, timeout, cancellation).ChangeAsync(all =>
             all.Where(grant => grant.Credential == credential).ToArray() is [_, ..] own
                 ? new([.. own.Select(grant => grant with { Right = AccessRight.None })])
                 : throw new DynamoBadRequestException(
-                    Credentials.WhyInvalid(credential) ?? $"{credential} has no grants: see 'dynamo admin grants'"));
+                    Credentials.WhyInvalid(credential) ?? $"{credential} has no grants: see 'dynamo admin grants'")));
 
     /// <summary>Sets whether a client's credential that never had a grant is refused, or may use every bucket.</summary>
-    /// <inheritdoc cref="GrantAsync" path="/exception"/>
+    /// <exception cref="DynamoUnavailableException">
+    /// The contact did not respond, or a node may still allow what is now denied. Repeat the call.
+    /// </exception>
     public Task<GrantReport> SetDenyByDefaultAsync(
-        NodeAddress contact, bool denies, TimeSpan timeout, CancellationToken cancellation = default) =>
-        new GrantKeeper(_nodes, contact, timeout, cancellation).ChangeAsync(_ => new([], denies));
+        NodeAddress contact, bool denies, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        var change = new GrantKeeper(_nodes, contact, timeout, cancellation).ChangeAsync(_ => new([], denies));
+        return denies ? DemandAllAsync(change) : change;
+    }
+
+    // A command that takes access away is unfinished while a node lacks it.
+    private static async Task<GrantReport> DemandAllAsync(Task<GrantReport> revocation)
+    {
+        var report = await revocation.ConfigureAwait(false);
+        if (report.Unreached.Count == 0) return report;
+        throw new DynamoUnavailableException(
+            $"not reached: {NodeNames.Some(report.Unreached)}; they enforce their former grants until gossip reaches them")
+        {
+            MayHaveTakenEffect = true,
+        };
+    }
 }

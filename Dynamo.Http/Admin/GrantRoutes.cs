@@ -1,7 +1,5 @@
-using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Client.Documents;
-using Dynamo.Core.Ring;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Errors;
@@ -40,12 +38,12 @@ internal sealed class GrantRoutes(NodeAccess node)
     ];
 
     private Task ListAsync(HttpContext http) =>
-        RunAsync(http, revokes: false, timeout => node.Admin.GrantsAsync(node.Self, timeout, http.RequestAborted));
+        RunAsync(http, timeout => node.Admin.GrantsAsync(node.Self, timeout, http.RequestAborted));
 
     private async Task GrantAsync(HttpContext http)
     {
         var grant = (await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.GrantDocument, GrantExample)).ToGrant();
-        await RunAsync(http, revokes: false, timeout => node.Admin.GrantAsync(node.Self, grant, timeout, http.RequestAborted));
+        await RunAsync(http, timeout => node.Admin.GrantAsync(node.Self, grant, timeout, http.RequestAborted));
     }
 
     private async Task RevokeAsync(HttpContext http)
@@ -53,7 +51,7 @@ internal sealed class GrantRoutes(NodeAccess node)
         var order = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.RevokeOrder, RevokeExample);
         var grant = new GrantDocument(order.Credential, null, order.Bucket, order.Prefix, order.Metrics)
             .ToRevocation(order.All == true);
-        await RunAsync(http, revokes: true, timeout => grant is null
+        await RunAsync(http, timeout => grant is null
             ? node.Admin.RevokeAllAsync(node.Self, order.Credential ?? "", timeout, http.RequestAborted)
             : node.Admin.RevokeAsync(node.Self, grant, timeout, http.RequestAborted));
     }
@@ -63,21 +61,14 @@ internal sealed class GrantRoutes(NodeAccess node)
         var word =
             (await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.DefaultAccessOrder, DefaultExample)).Default;
         if (word is not ("allow" or "deny")) throw ProblemException.Wrong("default", word ?? "", "allow or deny");
-        await RunAsync(http, revokes: word == "deny", timeout =>
+        await RunAsync(http, timeout =>
             node.Admin.SetDenyByDefaultAsync(node.Self, word == "deny", timeout, http.RequestAborted));
     }
 
-    /// <param name="revokes">The command takes access away, so it is unfinished while a node lacks the change.</param>
-    private async Task RunAsync(HttpContext http, bool revokes, Func<TimeSpan, Task<GrantReport>> command)
+    private async Task RunAsync(HttpContext http, Func<TimeSpan, Task<GrantReport>> command)
     {
         var report = await AdminOrders.DoAsync(
             command(RequestOptions.TimeoutOf(new QueryText(http.Request, "timeout")) ?? node.Timeout));
-        if (revokes && report.Unreached.Count > 0)
-        {
-            var detail = $"not reached: {NodeNames.Some(report.Unreached)}; "
-                + "they enforce their former grants until gossip reaches them";
-            throw new DynamoUnavailableException(detail) { MayHaveTakenEffect = true };
-        }
         await Answer.JsonAsync(http, GrantsDocument.Of(report), HttpJson.Plain.GrantsDocument);
     }
 }

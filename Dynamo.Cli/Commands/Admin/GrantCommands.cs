@@ -21,7 +21,7 @@ internal static class GrantCommands
         return AdminCall.Make(command, call =>
         {
             var grant = (target(call) with { Right = call.Get(right) }).ToGrant();
-            return RunAsync(call, grant.Credential, revokes: false, contact =>
+            return RunAsync(call, grant.Credential, contact =>
                 call.Admin.GrantAsync(contact, grant, call.Timeout, call.Cancellation));
         });
     }
@@ -37,7 +37,7 @@ internal static class GrantCommands
         return AdminCall.Make(command, call =>
         {
             var (credential, grant) = (target(call).Credential ?? "", target(call).ToRevocation(call.Get(all)));
-            return RunAsync(call, credential, revokes: true, contact => grant is null
+            return RunAsync(call, credential, contact => grant is null
                 ? call.Admin.RevokeAllAsync(contact, credential, call.Timeout, call.Cancellation)
                 : call.Admin.RevokeAsync(contact, grant, call.Timeout, call.Cancellation));
         });
@@ -54,7 +54,7 @@ internal static class GrantCommands
         {
             var word = call.Get(fallback);
             if (word is not (null or "allow" or "deny")) throw new UsageException("--default must be allow or deny");
-            return RunAsync(call, credential: null, revokes: word == "deny", contact => word is null
+            return RunAsync(call, credential: null, contact => word is null
                 ? call.Admin.GrantsAsync(contact, call.Timeout, call.Cancellation)
                 : call.Admin.SetDenyByDefaultAsync(contact, word == "deny", call.Timeout, call.Cancellation));
         });
@@ -84,16 +84,15 @@ internal static class GrantCommands
     }
 
     /// <param name="credential">The table shows only its grants; null: all.</param>
-    /// <param name="revokes">The command takes access away, so it is unfinished while a node lacks the change.</param>
     private static async Task<int> RunAsync(
-        AdminCall call, string? credential, bool revokes, Func<NodeAddress, Task<GrantReport>> command)
+        AdminCall call, string? credential, Func<NodeAddress, Task<GrantReport>> command)
     {
         var report = await command((await call.FindFormedAsync()).Contact);
         foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
         UnreachedNodes.Warn(report.Unreached, "they enforce their former grants until gossip reaches them");
         if (call.IsJson) JsonLine.PrintDocument(GrantsDocument.Of(report));
         else Print(report, credential);
-        return revokes && report.Unreached.Count > 0 ? ExitCodes.Failed : ExitCodes.Done;
+        return ExitCodes.Done;
     }
 
     private static void Print(GrantReport report, string? credential)

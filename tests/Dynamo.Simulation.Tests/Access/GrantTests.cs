@@ -29,7 +29,8 @@ public sealed class GrantTests
         run.Await(tenant.PutAsync(new("k", Own.Name), new byte[1], DynamoContext.None));
         run.Kill(absent);
         if (losesDisk) absent.Disk.Wipe();
-        Assert.Equal([absent.Id], run.Await(admin.RevokeAsync(contact, Own, Timeout)).Unreached);
+        var unfinished = Assert.Throws<DynamoUnavailableException>(() => run.Await(admin.RevokeAsync(contact, Own, Timeout)));
+        Assert.StartsWith($"not reached: {absent.Id};", unfinished.Message, StringComparison.Ordinal);
 
         foreach (var peer in run.Nodes[..2]) run.Cluster.World.Network.Cut(Tenant.Name, peer.Id.Name);
         run.Cluster.Start(absent);
