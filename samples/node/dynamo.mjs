@@ -1,19 +1,50 @@
 // A small AkkaDynamo client for JSON values, over HTTP. See docs/use/python-and-node.md.
+import http from 'node:http';
+import https from 'node:https';
+import { text as readText } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const RETRYABLE = [429, 503, 504];
 const READ_OPTIONS = ['sort', 'n', 'r', 'pr', 'timeout', 'require-linearizable'];
 const UPDATE_ATTEMPTS = 20;
-// Asks for a key's values in a wrapper. Nodes before 0.15.0 know the wrapper as application/json.
-const ACCEPT = 'application/vnd.dynamo.key+json, application/json;q=0.9';
-const siblingsOf = document => (document.values ?? []).map(value => JSON.parse(value)).concat(document.data ?? []);
+// Asks for a key's values in a wrapper.
+const ACCEPT = 'application/vnd.dynamo.key+json';
 
-/** The option that keeps the expiry of what was read. The TTL of a single value is in a header. */
-function remainingTtl(document, response) {
-  if (siblingsOf(document).length === 0) return {};
-  const single = response.headers.get('X-Dynamo-TTL-Ms');
-  const ttls = single ? [Number(single)] : (document.metadata ?? [{}]).map(metadata => metadata.ttlMs);
-  return { ttl: ttls.every(Boolean) ? `${Math.max(1000, ...ttls)}ms` : 'never' };
+/** A fraction with more digits than a number has. It computes like the nearest number, and is stored unchanged. */
+class LongFraction extends Number {
+  #source;
+  constructor(source) { super(source); this.#source = source; }
+  toString() { return this.#source; }
+  toJSON() { return JSON.rawJSON(this.#source); }
+}
+
+const digitsOf = number => String(number).replace(/e.*|\D/gi, '').replace(/^0+|0+$/g, '');
+
+/** Like JSON.parse, but rounds no number. A spelling such as 1.50 is noted for stringify. */
+const parse = (json, spellings) => JSON.parse(json, (name, value, { source }) => {
+  if (typeof value !== 'number') return value;
+  if (!Number.isSafeInteger(value) && /^-?\d+$/.test(source)) return BigInt(source);
+  if (digitsOf(value) !== digitsOf(source)) return new LongFraction(source);
+  spellings?.set(`${name}:${value}`, source);
+  return value;
+});
+
+const stringify = (document, spellings) => JSON.stringify(document, (name, value) => {
+  if (typeof value === 'bigint') return JSON.rawJSON(value);
+  const source = typeof value === 'number' && spellings?.get(`${name}:${value}`);
+  return source ? JSON.rawJSON(source) : value;
+});
+
+const siblingsOf = (document, spellings) =>
+  (document.values ?? []).map(value => parse(value, spellings)).concat(document.data ?? []);
+
+/** Not fetch, which takes the key ".." for a path, and whose HTTP/2 lets one request fail all others. */
+function request(node, route, { body, ...options }) {
+  const url = new URL(node);
+  const path = `${url.pathname.replace(/\/$/, '')}/${route}`;
+  const { promise, resolve, reject } = Promise.withResolvers();
+  (url.protocol === 'https:' ? https : http).request(url, { ...options, path }, resolve).on('error', reject).end(body);
+  return promise;
 }
 
 export class DynamoError extends Error {
@@ -36,7 +67,7 @@ export class Bucket {
   }
 
   async put(key, value, options) {
-    await this.#send('PUT', ['keys', key], { overwrite: true, ...options }, { body: JSON.stringify(value) });
+    await this.#send('PUT', ['keys', key], { overwrite: true, ...options }, { body: stringify(value) });
   }
 
   async delete(key, options) {
@@ -48,11 +79,12 @@ export class Bucket {
     const readOptions = Object.fromEntries(Object.entries(options).filter(([name]) => READ_OPTIONS.includes(name)));
     for (let attempt = 1; ; attempt++) {
       const { document, response } = await this.#read(key, { ...readOptions, 'allow-stale': false });
-      const siblings = siblingsOf(document);
-      const headers = siblings.length > 0 ? { 'If-Match': response.headers.get('ETag') } : { 'If-None-Match': '*' };
+      const spellings = new Map();
+      const siblings = siblingsOf(document, spellings);
+      const headers = siblings.length > 0 ? { 'If-Match': response.headers.etag } : { 'If-None-Match': '*' };
       const value = await change(siblings);
       try {
-        await this.#putUpdate(key, remainingTtl(document, response), options, { body: JSON.stringify(value), headers });
+        await this.#send('PUT', ['keys', key], { update: true, ...options }, { body: stringify(value, spellings), headers });
         return value;
       } catch (error) {
         if (error.status !== 412 || attempt === UPDATE_ATTEMPTS) throw error;
@@ -65,10 +97,10 @@ export class Bucket {
     await this.#send('POST', ['counters', key], options, { body: `{"by":${BigInt(by)}}` });
   }
 
-  /** Returns a BigInt, because JSON.parse would round a counter above 2^53. */
+  /** Returns a BigInt, since a counter may exceed 2^53. */
   async counter(key) {
     const { response, text } = await this.#send('GET', ['counters', key], {}, { allowed: [404] });
-    return response.ok ? BigInt(text.match(/"value":(-?\d+)/)[1]) : 0n;
+    return response.statusCode === 404 ? 0n : BigInt(parse(text).value);
   }
 
   /** Yields the sort key and the siblings of each item, through all pages. */
@@ -106,16 +138,16 @@ export class Bucket {
   async *#feedLines(options) {
     const headers = { Accept: 'application/x-ndjson' };
     const { response, abort } = await this.#send('GET', ['changes'], options, { headers, stream: true });
-    const [reader, decoder] = [response.body.getReader(), new TextDecoder()];
+    const chunks = response.setEncoding('utf8')[Symbol.asyncIterator]();
     try {
       for (let rest = ''; ;) {
         const timer = setTimeout(abort, this.timeoutMs);
-        const { value } = await reader.read().catch(() => ({}));
+        const { value } = await chunks.next().catch(() => ({}));
         clearTimeout(timer);
         if (!value) return;
-        const lines = (rest + decoder.decode(value, { stream: true })).split('\n');
+        const lines = (rest + value).split('\n');
         rest = lines.pop();
-        yield* lines.map(line => JSON.parse(line));
+        yield* lines.map(line => parse(line));
       }
     } finally {
       abort();
@@ -124,7 +156,7 @@ export class Bucket {
 
   async *#items(path, options) {
     do {
-      const page = JSON.parse((await this.#send('GET', path, options)).text);
+      const page = parse((await this.#send('GET', path, options)).text);
       yield* page.items;
       options = { ...options, after: page.next };
     } while (options.after);
@@ -132,17 +164,7 @@ export class Bucket {
 
   async #read(key, options) {
     const { response, text } = await this.#send('GET', ['keys', key], options, { allowed: [300, 404] });
-    return { document: JSON.parse(text), response };
-  }
-
-  async #putUpdate(key, keptTtl, options, request) {
-    try {
-      await this.#send('PUT', ['keys', key], { update: true, ...options }, request);
-    } catch (error) {
-      if (error.field !== 'update') throw error;
-      // A node before 0.15.0 does not know the parameter, and gets the remaining TTL.
-      await this.#send('PUT', ['keys', key], { ...keptTtl, ...options }, request);
-    }
+    return { document: parse(text), response };
   }
 
   /** Tries each node in turn, but never repeats a write that may have taken effect. */
@@ -155,14 +177,16 @@ export class Bucket {
       const abort = () => controller.abort();
       const timer = setTimeout(abort, this.timeoutMs);
       try {
-        const response = await fetch(`${node}/${route}`, { method, body, headers, signal: controller.signal });
-        if (stream && response.ok) return { response, abort };
-        const text = await response.text();
-        if (response.ok || allowed.includes(response.status)) return { response, text };
-        const isProblem = response.headers.get('Content-Type')?.includes('json');
-        failure = new DynamoError({ ...(isProblem ? JSON.parse(text) : { detail: text }), status: response.status });
+        const response = await request(node, route, { method, body, headers, signal: controller.signal });
+        const status = response.statusCode;
+        const isOk = status < 300;
+        if (stream && isOk) return { response, abort };
+        const text = await readText(response);
+        if (isOk || allowed.includes(status)) return { response, text };
+        const isProblem = response.headers['content-type']?.includes('json');
+        failure = new DynamoError({ ...(isProblem ? JSON.parse(text) : { detail: text }), status });
       } catch (error) {
-        const [detail, refused] = [`${node}: ${error.cause ?? error}`, error.cause?.code === 'ECONNREFUSED'];
+        const [detail, refused] = [`${node}: ${error.message || error.code}`, error.code === 'ECONNREFUSED'];
         failure = new DynamoError({ status: 503, code: 'unavailable', detail, mayHaveTakenEffect: !refused });
       } finally {
         clearTimeout(timer);

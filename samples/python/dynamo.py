@@ -11,8 +11,8 @@ RETRYABLE = (429, 503, 504)
 NETWORK_ERRORS = (OSError, http.client.HTTPException)
 READ_OPTIONS = ("sort", "n", "r", "pr", "timeout", "require-linearizable")
 UPDATE_ATTEMPTS = 20
-# Asks for a key's values in a wrapper. Nodes before 0.15.0 know the wrapper as application/json.
-ACCEPT = "application/vnd.dynamo.key+json, application/json;q=0.9"
+# Asks for a key's values in a wrapper.
+ACCEPT = "application/vnd.dynamo.key+json"
 
 
 class DynamoError(Exception):
@@ -33,7 +33,7 @@ class Bucket:
         return _siblings(self._read(key, options)[0])
 
     def put(self, key, value, **options):
-        self._send("PUT", ["keys", key], {"overwrite": True, **options}, json.dumps(value)).close()
+        self._send("PUT", ["keys", key], {"overwrite": True, **options}, _dumps(value)).close()
 
     def delete(self, key, **options):
         self._send("DELETE", ["keys", key], options, allowed=(404,)).close()
@@ -47,7 +47,7 @@ class Bucket:
             condition = {"If-Match": headers["ETag"]} if siblings else {"If-None-Match": "*"}
             value = change(siblings)
             try:
-                self._put_update(key, _remaining_ttl(document, headers), options, json.dumps(value), condition)
+                self._send("PUT", ["keys", key], {"update": True, **options}, _dumps(value), condition).close()
                 return value
             except DynamoError as error:
                 if error.status != 412 or attempt == UPDATE_ATTEMPTS:
@@ -106,15 +106,6 @@ class Bucket:
         with self._send("GET", ["keys", key], options, allowed=(300, 404)) as response:
             return json.load(response), response.headers
 
-    def _put_update(self, key, remaining_ttl, options, body, condition):
-        try:
-            self._send("PUT", ["keys", key], {"update": True, **options}, body, condition).close()
-        except DynamoError as error:
-            if error.field != "update":
-                raise
-            # A node before 0.15.0 does not know the parameter, and gets the remaining TTL.
-            self._send("PUT", ["keys", key], {**remaining_ttl, **options}, body, condition).close()
-
     def _send(self, method, path, options, body=None, headers=None, allowed=()):
         """Tries each node in turn, but never repeats a write that may have taken effect."""
         route = "/".join(urllib.parse.quote(part, safe="") for part in ["buckets", self.name, *path])
@@ -144,15 +135,25 @@ class Bucket:
         raise failure
 
 
+class _StoredFloat(float):
+    """A float that keeps the digits with which it was stored."""
+
+    def __init__(self, text):
+        self.text = text
+
+
 def _siblings(document):
-    return [json.loads(value) for value in document.get("values", [])] + document.get("data", [])
+    values = [json.loads(value, parse_float=_StoredFloat) for value in document.get("values", [])]
+    return values + document.get("data", [])
 
 
-def _remaining_ttl(document, headers):
-    """The option that keeps the expiry of what was read. The TTL of a single value is in a header."""
-    if not _siblings(document):
-        return {}
-    ttls = [metadata.get("ttlMs") for metadata in document.get("metadata", [{}])]
-    if "X-Dynamo-TTL-Ms" in headers:
-        ttls = [int(headers["X-Dynamo-TTL-Ms"])]
-    return {"ttl": f"{max(1000, *ttls)}ms" if all(ttls) else "never"}
+def _dumps(value):
+    """Like json.dumps, which would round a stored number."""
+    if isinstance(value, _StoredFloat):
+        return value.text
+    if isinstance(value, dict):
+        names = (json.dumps(name if isinstance(name, str) else json.dumps(name)) for name in value)
+        return "{" + ", ".join(f"{name}: {_dumps(field)}" for name, field in zip(names, value.values())) + "}"
+    if isinstance(value, (list, tuple)):
+        return "[" + ", ".join(map(_dumps, value)) + "]"
+    return json.dumps(value)

@@ -12,6 +12,42 @@ public sealed partial class DataCommandsTests
     [NodeJsFact]
     public Task The_Node_client_does_what_the_manual_says() => RunTourAsync("js", "node", "node/dynamo.mjs");
 
+    [PythonFact]
+    public Task The_Python_client_keeps_the_numbers_that_an_update_leaves() => UpdateAsync("python3", "python/dynamo.py", """
+        import copy, sys
+        from dynamo import Bucket
+        users = Bucket([sys.argv[1]], sys.argv[2])
+        users.update("..", lambda siblings: {**copy.deepcopy(siblings[0]), "visits": siblings[0]["visits"] + 1})
+        """);
+
+    [NodeJsFact]
+    public Task The_Node_client_keeps_the_numbers_that_an_update_leaves() => UpdateAsync("node", "node/dynamo.mjs", """
+        import { Bucket } from './dynamo.mjs';
+        const users = new Bucket([process.argv[2]], process.argv[3]);
+        await users.update('..', ([user]) => ({ ...user, visits: user.visits + 1 }));
+        """);
+
+    private async Task UpdateAsync(string interpreter, string client, string program, [CallerFilePath] string here = "")
+    {
+        const string Numbers = """
+            "ids":[1886567530496512347,1886567530496512348],"rate":0.123456789012345678901,"price":19.90,"mass":1e400
+            """;
+        var (root, node) = (Path.GetFullPath($"{here}/../../.."), await nodes.Cli.HttpAsync());
+        var file = Path.Combine(nodes.Cli.Folder, $"update{Path.GetExtension(client)}");
+        await File.WriteAllTextAsync(file, program);
+
+        var ran = await nodes.Cli.PasteAsync($$"""
+            dynamo() { '{{nodes.Cli.Program}}' "$@" --bucket numbers_{{interpreter}} --timeout 30s; }
+            dynamo put .. '{{{Numbers}},"visits":0}' >&2
+            cp '{{root}}/samples/{{client}}' .
+            no_proxy='*' {{interpreter}} '{{file}}' {{node}} numbers_{{interpreter}}
+            dynamo get .. | tr -d ' \n'
+            """);
+
+        Assert.True(ran.Status == 0, ran.Errors);
+        Assert.Equal($$"""{{{Numbers}},"visits":1}""", ran.Output);
+    }
+
     private async Task RunTourAsync(string language, string interpreter, string client, [CallerFilePath] string here = "")
     {
         var (root, node) = (Path.GetFullPath($"{here}/../../.."), await nodes.Cli.HttpAsync());
