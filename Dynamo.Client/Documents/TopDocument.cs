@@ -37,9 +37,25 @@ internal sealed record TopDocument(
 /// <summary>Key and sort key are printable text, or else hex after 0x.</summary>
 internal sealed record TopKey(string Bucket, string Key, string? Sort, long Value)
 {
-    public static TopKey Of(Ranked<StorageKey> row) => new(
-        row.Item.Bucket, StorageKey.KeyText(row.Item.Key),
-        row.Item.IsItem ? StorageKey.KeyText(row.Item.SortKey) : null, row.Value);
+    /// <summary>Present if the key is shown in hex, since a text may begin with 0x too.</summary>
+    public bool? KeyIsHex { get; init; }
+
+    /// <summary>Likewise for the sort key.</summary>
+    public bool? SortIsHex { get; init; }
+
+    public static TopKey Of(Ranked<StorageKey> row)
+    {
+        var key = StorageKey.KeyText(row.Item.Key);
+        var sort = row.Item.IsItem ? StorageKey.KeyText(row.Item.SortKey) : null;
+        return new(row.Item.Bucket, key, sort, row.Value)
+        {
+            KeyIsHex = IsHex(key, row.Item.Key),
+            SortIsHex = sort is null ? null : IsHex(sort, row.Item.SortKey),
+        };
+    }
+
+    // A text has no more characters than bytes.
+    private static bool? IsHex(string shown, ReadOnlySpan<byte> bytes) => shown.Length > bytes.Length ? true : null;
 }
 
 internal sealed record TopName(string Name, long Value);

@@ -5,9 +5,10 @@ namespace Dynamo.Http.Documents;
 
 /// <summary>The cluster at one moment.</summary>
 /// <param name="Node">The node that asked the others.</param>
+/// <param name="ClusterId">Absent: the node waits for a cluster.</param>
 internal sealed record LiveDocument(
     string Node, StatusDocument Status, TrafficDocument Traffic, TransfersDocument Transfers, HintsDocument Hints,
-    IReadOnlyList<ExchangeDocument> AntiEntropy, DefaultQuorumDocument DefaultQuorum);
+    IReadOnlyList<ExchangeDocument> AntiEntropy, DefaultQuorumDocument DefaultQuorum, string? ClusterId = null);
 
 /// <summary>The quorums of buckets without options of their own.</summary>
 internal sealed record DefaultQuorumDocument(int N, int R, int W);

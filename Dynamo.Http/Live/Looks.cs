@@ -1,5 +1,7 @@
+using System.Globalization;
 using Dynamo.Client;
 using Dynamo.Client.Documents;
+using Dynamo.Core.Identity;
 using Dynamo.Http.Admin;
 using Dynamo.Http.Documents;
 
@@ -19,8 +21,9 @@ internal sealed class Looks(ClusterReadings readings, TimeSpan limit)
         await Task.WhenAll(members, transfers, hints, exchanges);
         var status = await members;
         var quorum = status.Cluster.Directory.Defaults.Quorum;
+        var id = ClusterId.Of(status.Cluster.Directory.State)?.ToString(CultureInfo.InvariantCulture);
         return new LiveDocument(
             status.Cluster.Node.Name, StatusDocument.Of(status), _traffic.Next(status.Statuses.Received),
-            await transfers, await hints, await exchanges, new(quorum.N, quorum.R, quorum.W));
+            await transfers, await hints, await exchanges, new(quorum.N, quorum.R, quorum.W), id);
     }
 }

@@ -58,9 +58,17 @@ public sealed class Browser : IAsyncDisposable
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
     /// <summary>Opens a page; an error in its script, and a request that its content policy refuses, fail the test when <paramref name="errors"/> is looked at.</summary>
-    public async Task<IPage> OpenAsync(string address, List<string> errors, ColorScheme scheme = ColorScheme.Light, int width = 1280)
+    public async Task<IPage> OpenAsync(
+        string address, List<string> errors, ColorScheme scheme = ColorScheme.Light, int width = 1280, string? token = null)
     {
-        var context = await _browser.NewContextAsync(new BrowserNewContextOptions { ColorScheme = scheme, ViewportSize = new ViewportSize { Width = width, Height = 900 } });
+        var context = await _browser.NewContextAsync(new BrowserNewContextOptions
+        {
+            ColorScheme = scheme,
+            ViewportSize = new ViewportSize { Width = width, Height = 900 },
+            HttpCredentials = token is null ? null : new() { Username = "any", Password = token },
+            // The browser does not know a test's CA.
+            IgnoreHTTPSErrors = token is not null,
+        });
         context.SetDefaultTimeout(LimitMs);
         var page = await context.NewPageAsync();
         page.PageError += (_, error) => errors.Add(error);

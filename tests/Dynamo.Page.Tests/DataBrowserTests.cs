@@ -169,6 +169,59 @@ public sealed class DataBrowserTests(LiveCluster cluster) : IClassFixture<LiveCl
         await Expect(next).ToBeDisabledAsync();
     }
 
+    [BrowserFact]
+    public async Task A_list_is_one_tab_stop()
+    {
+        await PutAsync("stops", Numbered(100));
+        var page = await OpenAsync();
+        await page.Locator("#query [type=checkbox]").CheckAsync();
+        await page.GetByLabel("In bucket").FillAsync("stops");
+        await page.SubmitAsync("#query", ("collection", "c"));
+
+        await page.Locator("#keys li button").First.PressAsync("ArrowDown");
+        await page.Keyboard.PressAsync("Enter");
+        await Expect(page.Locator("#siblings h3")).ToHaveTextAsync("stops/c › 1");
+        await page.Keyboard.PressAsync("Tab");
+
+        await Expect(page.Locator("#siblings").GetByText("Refresh")).ToBeFocusedAsync();
+    }
+
+    [BrowserFact]
+    public async Task Decoding_keeps_the_page_and_the_explained_key()
+    {
+        await PutAsync("decoded", Numbered(300));
+        var page = await OpenAsync();
+        var (first, decode) = (page.Locator("#keys li").First, page.Locator("#query [type=checkbox]"));
+        await page.GetByLabel("In bucket").FillAsync("decoded");
+        await page.SubmitAsync("#query", ("collection", "c"), ("from", "p5011"));
+        await page.GetByText("Next page").ClickAsync();
+        await Expect(first).ToHaveTextAsync("p50211");
+        await page.SubmitAsync("#question", ("bucket", "decoded"), ("key", "c"), ("sort", "p5011"));
+        await Expect(page.Locator("#answer")).ToContainTextAsync("decoded/c › p5011");
+
+        await decode.CheckAsync();
+
+        await Expect(first).ToHaveTextAsync("110");
+        await Expect(page.Locator("#query [name=from]")).ToHaveValueAsync("10");
+        await Expect(page.Locator("#question [name=sort]")).ToHaveValueAsync("10");
+        await Expect(page.Locator("#answer")).ToContainTextAsync("decoded/c › 10");
+        await Expect(page.Locator("#answer")).ToContainTextAsync(OneValue);
+    }
+
+    [BrowserFact]
+    public async Task Top_keys_are_spelt_like_all_others()
+    {
+        object[] keys = [new { base64 = "/wD+" }, "0xff00fe", "a\nb"];
+        await PutAsync("top", keys.Select(key => new { key, value = new string('x', 50_000) }));
+        var page = await OpenAsync();
+
+        await page.Locator("#top-details summary").PressAsync("Enter");
+
+        var largest = page.Locator("#top-lists table", new() { HasText = "Largest records" });
+        foreach (var shown in (string[])["top/0xff00fe", "top/\"0xff00fe\"", @"top/a\x0ab"])
+            await Expect(largest.GetByText(shown, new() { Exact = true })).ToBeVisibleAsync();
+    }
+
     /// <summary>The items 0, 1, 2 and so on of the collection c.</summary>
     private static IEnumerable<object> Numbered(int count) =>
         Enumerable.Range(0, count).Select(i => new { key = "c", sort = DynamoSortKey.FromNumber(i).ToString(), value = "v" });

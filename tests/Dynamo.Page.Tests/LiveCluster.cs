@@ -48,6 +48,8 @@ public sealed class LiveCluster : IAsyncLifetime
 
     public void Kill(string node) => Cli.Kill(Node(node).GetProperty("processId").GetInt32());
 
+    public void Signal(string node, string signal) => Cli.Signal(Node(node).GetProperty("processId").GetInt32(), signal);
+
     /// <summary>Where a node serves the page.</summary>
     public string PageOf(string node) => $"http://127.0.0.1:{Node(node).GetProperty("httpPort").GetInt32()}/";
 

@@ -152,7 +152,7 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
     {
         var page = await OpenAsync();
         await SaysAsync("xuu", 0, "Requests are still served");
-        await SaysAsync("xuu", 5, "Some requests fail, .* 5 % of the requests failed");
+        await SaysAsync("xuu", 5, "Some requests fail, .* 25 of 500 requests failed");
         await SaysAsync("xxu", 0, "Reads and writes fail");
         await SaysAsync("xxuu", 0, "Gets are still served, but listings fail.* Writes are still served");
         await SaysAsync("xxxuu", 0, "The keys of 1 partition are out of reach");

@@ -60,10 +60,10 @@ public sealed class OutageTests : IAsyncLifetime
         await Expect(page.Locator("#verdict")).ToHaveAttributeAsync("data-level", "good");
         await page.Clock.SetFixedTimeAsync(DateTime.UtcNow.AddHours(5));
 
-        foreach (var (panel, result) in new[] { (answer, "No replica has seen the key"), (keys, "0 keys") })
+        foreach (var (panel, action, result) in new[] { (answer, "Refresh", "No replica has seen the key"), (keys, "Retry", "0 keys") })
         {
             await Expect(panel).ToContainTextAsync("Loaded 5 h ago");
-            await panel.GetByText("Refresh").ClickAsync();
+            await panel.GetByText(action).ClickAsync();
             await Expect(panel).ToContainTextAsync(result);
             await Expect(panel).ToContainTextAsync("Loaded 0 s ago");
         }
@@ -106,6 +106,39 @@ public sealed class OutageTests : IAsyncLifetime
         var fallback = page.Locator("#answer tbody tr").Last;
         await Expect(fallback).ToContainTextAsync("fallback");
         await Expect(fallback.Locator("td").Nth(1)).ToHaveTextAsync($"a hint for {owner}");
+    }
+
+    [BrowserFact]
+    public async Task A_node_that_never_joined_is_no_member_that_is_up_or_down()
+    {
+        var page = await OpenAsync();
+        await _cluster.DoAsync("up", "--add", "1", "--detach");
+        await Expect(page.Locator("#headline")).ToHaveTextAsync("All 3 nodes are up; n4 waits to join");
+        await Expect(page.Locator("#troubles")).ToContainTextAsync($"dynamo admin join {_cluster.AddressOf("n4")}");
+
+        _cluster.Kill("n4");
+        await Expect(page.Locator("#nodes [data-node=n4]")).ToContainTextAsync("down");
+        await Expect(page.Locator("#verdict")).ToHaveAttributeAsync("data-level", "warn");
+        await Expect(page.Locator("#troubles")).ToContainTextAsync("remove it: dynamo admin force-remove n4");
+
+        await _cluster.DoAsync("admin", "force-remove", "n4");
+        await _cluster.DoAsync("admin", "commit");
+        await Expect(page.Locator("#headline")).ToHaveTextAsync("All 3 nodes are up");
+    }
+
+    [BrowserFact]
+    public async Task A_panel_of_a_frozen_node_times_out_and_is_tried_again()
+    {
+        var page = await OpenAsync();
+        var keys = page.Locator("#keys");
+        _cluster.Signal("n1", "STOP");
+        await page.SubmitAsync("#browse", ("bucket", "default"));
+        await Expect(keys.Locator(".failed")).ToContainTextAsync("did not respond within 15 s");
+
+        _cluster.Signal("n1", "CONT");
+        await Expect(page.Locator("#verdict")).ToHaveAttributeAsync("data-level", "good");
+        await keys.GetByText("Retry").ClickAsync();
+        await Expect(keys).ToContainTextAsync("0 keys");
     }
 
     private async Task KillTwoAsync(IPage page)

@@ -2,8 +2,9 @@
 // It only reads, and only on request.
 
 import { byId, el, link, note, table } from './dom.js';
-import { fullName, onDecodingChanged, sortText } from './decoding.js';
+import { fullName, sortText } from './decoding.js';
 import { bytesOf, escaped, keyText, percentEncoded, unescaped, visible } from './key-text.js';
+import { keyList } from './key-list.js';
 import { pageOf, PageSize } from './paging.js';
 import { panel } from './panel.js';
 import { getJson } from './request.js';
@@ -15,14 +16,11 @@ const MaxBuckets = 500;
 const [form, queryForm, lookupForm] = ['browse', 'query', 'lookup'].map(byId);
 const [buckets, keys] = ['buckets', 'keys'].map(id => panel(byId(id)));
 
-// The source of the list that is shown (see paging.js), or null.
-let shown = null;
-
 export function browse() {
   listOn(form, (bucket, { prefix }) => listing(bucket, keyText.parse(prefix)));
-  listOn(queryForm, (bucket, fields) => query(bucket, keyText.parse(fields.collection), fields));
+  listOn(queryForm, (bucket, fields) =>
+    query(bucket, keyText.parse(fields.collection), { ...sortRange(fields), descending: fields.descending }));
   listOn(lookupForm, (bucket, { index, term }) => lookup(bucket, index, term));
-  onDecodingChanged(() => shown && keys.load(pageOf(keys, shown)));
   buckets.load(readBuckets);
 }
 
@@ -31,9 +29,9 @@ function listOn(submitted, sourceOf) {
   submitted.addEventListener('submit', event => {
     event.preventDefault();
     if (!form.reportValidity()) return;
-    shown = sourceOf(unescaped(form.elements.bucket.value), Object.fromEntries(new FormData(submitted)));
+    const source = sourceOf(unescaped(form.elements.bucket.value), Object.fromEntries(new FormData(submitted)));
     values.clear();
-    keys.open(pageOf(keys, shown));
+    keys.open(pageOf(keys, source));
   });
 }
 
@@ -86,12 +84,12 @@ const listing = (bucket, prefix) => ({
     if (isOnly) items.sort((a, b) => fullName(bucket, a).localeCompare(fullName(bucket, b), 'en', { numeric: true }));
     return [
       el('h3', {}, plural(items.length, 'key'), isOnly ? null : ` on page ${number}, in hash order`),
-      el('ul', {}, items.map(name => keyRow(bucket, name))),
+      keyList(items.map(name => keyRow(bucket, name))),
     ];
   },
 });
 
-const query = (bucket, key, fields) => ({
+const query = (bucket, key, range) => ({
   // A short page is not filled up, because its values may be large.
   minItems: 1,
   read(after, limit, signal) {
@@ -99,12 +97,12 @@ const query = (bucket, key, fields) => ({
       throw new Error('A browser cannot query this collection: use dynamo query.');
     }
     // The page encodes its bounds itself.
-    const parameters = { ...sortRange(fields), 'sort-type': 'text', descending: fields.descending, after, limit };
+    const parameters = { ...range, 'sort-type': 'text', after, limit };
     return getJson(`${pathOf(bucket)}/collections/${percentEncoded(key)}`, parameters, signal);
   },
   render: ({ items, number, isOnly }) => [
     el('h3', {}, `${plural(items.length, 'item')} of ${keyText.show(key)}`, isOnly ? null : ` on page ${number}`),
-    el('ul', {}, items.map(({ sort }) => el('li', {}, itemLink(bucket, key, sort)))),
+    keyList(items.map(({ sort }) => el('li', {}, itemLink(bucket, key, sort)))),
   ],
 });
 
@@ -121,7 +119,7 @@ const lookup = (bucket, index, term) => ({
     return [
       el('h3', {}, `${plural(items.length, 'key')} with ${visible(term)} in ${index}`, isOnly ? null : ` on page ${number}`),
       reason && note(`Note: ${visible(reason)}.`),
-      el('ul', {}, items.map(name => keyRow(bucket, name))),
+      keyList(items.map(name => keyRow(bucket, name))),
     ];
   },
 });

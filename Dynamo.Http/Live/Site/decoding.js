@@ -3,6 +3,7 @@
 import { decodedText, escaped, keyText } from './key-text.js';
 
 const boxes = [...document.querySelectorAll('input.decode')];
+const listeners = [];
 
 export const isDecoding = () => boxes[0].checked;
 
@@ -13,11 +14,16 @@ export function fullName(bucket, { key, sort }) {
   return sort === undefined ? name : `${name} › ${sortText().show(sort)}`;
 }
 
-export function onDecodingChanged(changed) {
-  for (const box of boxes) {
-    box.addEventListener('change', () => {
-      for (const other of boxes) other.checked = box.checked;
-      changed();
-    });
-  }
+export const onDecodingChanged = changed => listeners.push(changed);
+
+for (const box of boxes) {
+  box.addEventListener('change', () => {
+    for (const other of boxes) other.checked = box.checked;
+    // Each field goes on naming the same sort key.
+    const former = isDecoding() ? keyText : decodedText;
+    for (const field of document.querySelectorAll('input.sort')) {
+      if (field.value) field.value = sortText().show(former.parse(field.value));
+    }
+    for (const changed of listeners) changed();
+  });
 }

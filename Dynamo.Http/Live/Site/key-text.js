@@ -26,6 +26,16 @@ export const bytesOf = key => key.base64 ? atob(key.base64)
 
 export const keyOfBytes = bytes => ({ base64: btoa(bytes) });
 
+/** @param text Hex after 0x. The key is a string if those bytes are UTF-8. */
+export function keyOfHex(text) {
+  const bytes = text.slice(2).replace(/../g, character);
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(Uint8Array.from(bytes, c => c.charCodeAt(0)));
+  } catch {
+    return keyOfBytes(bytes);
+  }
+}
+
 export const percentEncoded = key => bytesOf(key).replace(/\W/g, byte => `%${code(byte)}`);
 
 /** True for hex and for text in quotes, which mean the same bytes whether or not sort keys are decoded. */
@@ -34,7 +44,7 @@ export const isLiteral = text => Hex.test(text) || Quoted.test(text);
 /** Adds hex for binary keys, and quotes for text that would be parsed as another key. */
 function notation(showText, parseText) {
   function parse(text) {
-    if (Hex.test(text)) return keyOfBytes(text.slice(2).replace(/../g, character));
+    if (Hex.test(text)) return keyOfHex(text);
     if (Quoted.test(text)) return unescaped(text.slice(1, -1));
     return parseText(text);
   }

@@ -7,10 +7,13 @@ import { explainOn } from './explain.js';
 import { antiEntropy, hints, indexes, transfers } from './work.js';
 import { hue, stateOf } from './nodes.js';
 import { hub } from './hub.js';
-import { judge } from './verdict.js';
+import { judge, waiting } from './verdict.js';
 import { count, duration, ms } from './words.js';
 import { listen } from './stream.js';
 import { nodeTable } from './node-table.js';
+import { onDecodingChanged } from './decoding.js';
+import { reloadPanels } from './panel.js';
+import { getJson } from './request.js';
 import { service } from './service.js';
 import { sitesTable } from './sites.js';
 import { showValues, values } from './values.js';
@@ -28,7 +31,7 @@ function show() {
 }
 
 function showVerdict() {
-  const { level, headline, sentences } = judge(live, ring);
+  const { level, headline, sentences } = live.clusterId ? judge(live, ring) : waiting(live);
   say(level, headline, level === 'bad' ? service(live, ring) : '', sentences);
   document.title = `${level === 'bad' || level === 'warn' ? '⚠ ' : ''}${headline} – ${live.status.cluster}`;
   byId('elsewhere').hidden = true;
@@ -88,16 +91,19 @@ function showRing() {
 
 const showHub = () => ring && update(byId('hub'), hub(live, ring, chosen()));
 
-async function heard(news) {
-  const isSame = ring && ring.epoch === news.status.epoch && ring.moving === news.status.moving;
+async function heard(news, isReconnected) {
+  // Nothing on the page, not even the charts, is about this cluster.
+  if (live && live.clusterId !== news.clusterId) return location.reload();
+  const isSame = !isReconnected && ring && ring.epoch === news.status.epoch && ring.moving === news.status.moving;
   live = news;
   silentSince = null;
   remember(live);
   show();
-  if (isSame) return;
-  const response = await fetch('admin/ring').catch(() => null);
-  if (!response?.ok) return;
-  ring = { ...await response.json(), moving: news.status.moving };
+  if (isReconnected) reloadPanels();
+  if (isSame || !live.clusterId) return;
+  const latest = await getJson('admin/ring').catch(() => null);
+  if (!latest) return;
+  ring = { ...latest, moving: news.status.moving };
   show();
 }
 
@@ -128,6 +134,7 @@ function goToValues(bucket, name) {
 }
 
 onChosen(showHub);
+onDecodingChanged(reloadPanels);
 chooseMoments(byId('plots'), () => showHistory(byId('plots'), byId('history')));
 explainOn(pointAt, goToValues);
 for (const details of document.querySelectorAll('details')) details.addEventListener('toggle', show);

@@ -29,7 +29,6 @@ export const pageOf = (panel, source, tokens = ['']) => async signal => {
   return [
     heading,
     (page.mayBeStale || rest?.mayBeStale) && el('p', { class: 'stale' }, 'This list missed its quorum, and may be stale.'),
-    // Above the list, which has a tab stop for each key.
     !isOnly && note(
       turn('Previous page', hasPrevious, tokens.slice(0, -1)), ' · ', turn('Next page', hasNext, [...tokens, page.next])),
     ...content,

@@ -3,13 +3,18 @@
 import { el, link, note } from './dom.js';
 import { ago } from './ticking.js';
 
+// For each panel that is not empty, the function that loads it again.
+const reloads = new Map();
+
+export const reloadPanels = () => [...reloads.values()].forEach(reload => reload());
+
 export function panel(element) {
   let request = null;
 
   /**
    * Aborts the load before, and shows what this one returns or throws.
    * @param read Takes an abort signal, and returns elements. Falsy ones are left out.
-   * @param links Shown beside "Refresh", also after an error.
+   * @param links Shown beside "Refresh", and after an error beside "Retry".
    */
   async function load(read, ...links) {
     const focused = element.contains(document.activeElement) ? document.activeElement : null;
@@ -17,14 +22,18 @@ export function panel(element) {
     if (focused) focus();
     const height = element.offsetHeight;
     clear();
+    const reload = () => load(read, ...links);
+    reloads.set(element, reload);
     // Keep the height, or the page would scroll away under the pointer.
     element.style.minHeight = `${height}px`;
     element.append(note('Loading…'));
     const { signal } = request = new AbortController();
-    const content = await read(signal).catch(error => [el('p', { class: 'failed' }, error.message)]);
+    const { content, action } = await read(signal).then(
+      content => ({ content, action: 'Refresh' }),
+      error => ({ content: [el('p', { class: 'failed' }, error.message)], action: 'Retry' }));
     if (signal.aborted) return;
 
-    const actions = [link('Refresh', () => load(read, ...links)), ...links];
+    const actions = [link(action, reload), ...links];
     const age = el('p', { class: 'aside' }, 'Loaded ', ago(Date.now()), actions.map(action => [' · ', action]));
     element.replaceChildren(age, ...content.filter(Boolean));
     element.style.minHeight = '';
@@ -43,6 +52,7 @@ export function panel(element) {
 
   function clear() {
     request?.abort();
+    reloads.delete(element);
     element.replaceChildren();
     element.style.minHeight = '';
   }

@@ -7,8 +7,9 @@ export function service({ status, traffic, defaultQuorum }, ring) {
   if (!ring) return '';
   const { perSecond, failedPerSecond } = traffic.all;
   const quorums = `the default quorums (R = ${defaultQuorum.r}, W = ${defaultQuorum.w})`;
-  const failures = failedPerSecond > 0 ? `In the last five seconds, ${percent(failedPerSecond / perSecond)} of the requests failed.`
-    : perSecond > 0 ? `None of ${count(Math.max(1, perSecond))} requests a second failed in the last five seconds.`
+  const failures = failedPerSecond > 0
+    ? `In the last five seconds, ${inWindow(failedPerSecond)} of ${inWindow(perSecond)} requests failed, counting the nodes' own, such as for indexes.`
+    : perSecond > 0 ? 'No request failed in the last five seconds.'
     : 'No requests came in the last five seconds.';
   const verdict = shortfall(status.nodes, ring, defaultQuorum, quorums) ?? (failedPerSecond > 0
     ? `Some requests fail, although enough nodes are up for ${quorums}.`
@@ -16,7 +17,7 @@ export function service({ status, traffic, defaultQuorum }, ring) {
   return `${verdict} ${failures}`;
 }
 
-const percent = part => part < 0.01 ? 'under 1 %' : `${Math.min(100, Math.round(100 * part))} %`;
+const inWindow = perSecond => count(Math.max(1, 5 * perSecond));
 
 /** @returns What the nodes that respond cannot serve, or undefined. */
 function shortfall(nodes, ring, { n, r, w }, quorums) {

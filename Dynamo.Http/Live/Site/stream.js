@@ -4,13 +4,19 @@ import { connect } from './connection.js';
 
 const SilenceMs = 4000;
 
-/** @param heard Told each view of the cluster. @param silent Told again and again while none comes, with the time of the last. */
+/**
+ * @param heard Told each view of the cluster, and whether it is the first after a lost connection.
+ * @param silent Told again and again while none comes, with the time of the last.
+ */
 export function listen(heard, silent) {
   let last = Date.now();
+  let isLost = false;
   const told = data => {
-    if (data === null) return silent(last);
+    const wasLost = isLost;
+    isLost = data === null;
+    if (isLost) return silent(last);
     last = Date.now();
-    heard(JSON.parse(data));
+    heard(JSON.parse(data), wasLost);
   };
   if (window.SharedWorker) {
     const worker = new SharedWorker('tabs.js', { type: 'module' });

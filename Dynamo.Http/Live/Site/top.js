@@ -1,7 +1,8 @@
 // The busiest and largest keys. Each refresh asks all members, so it runs only while the lists are open and visible.
 import { byId, el, table, update } from './dom.js';
+import { fullName, onDecodingChanged } from './decoding.js';
 import { getJson } from './request.js';
-import { escaped } from './key-text.js';
+import { escaped, keyOfHex } from './key-text.js';
 import { bytes, count, list } from './words.js';
 
 const RefreshMs = 5000;
@@ -20,6 +21,7 @@ let isLoading = false;
 
 export function watchTop() {
   byId('top-details').addEventListener('toggle', refresh);
+  onDecodingChanged(refresh);
   setInterval(refresh, RefreshMs);
 }
 
@@ -32,9 +34,12 @@ async function refresh() {
 
 const tables = top => [
   lists.filter(([field]) => top[field].length > 0).map(([field, caption, subject, unit, format]) =>
-    table(caption, [subject, { number: unit }], top[field].map(row => [escaped(nameOf(row)), { number: format(row.value) }]))),
+    table(caption, [subject, { number: unit }], top[field].map(row => [nameOf(row), { number: format(row.value) }]))),
   top.requests.length === 0 ? el('p', { class: 'calm' }, 'No key was read or written in the last minute.') : null,
   top.silent.length > 0 ? el('p', { class: 'calm' }, `Not counted: no response from ${list(top.silent)}.`) : null,
 ];
 
-const nameOf = ({ name, bucket, key, sort }) => name ?? `${bucket}/${key}${sort === undefined ? '' : ` › ${sort}`}`;
+function nameOf({ name, bucket, key, keyIsHex, sort, sortIsHex }) {
+  if (name !== undefined) return escaped(name);
+  return fullName(bucket, { key: keyIsHex ? keyOfHex(key) : key, sort: sortIsHex ? keyOfHex(sort) : sort });
+}

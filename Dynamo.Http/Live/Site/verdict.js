@@ -4,16 +4,29 @@ import { list, plural, duration } from './words.js';
 import { stateOf } from './nodes.js';
 import { judgeSites } from './sites.js';
 
+/** The verdict of a node that has no cluster. Its warning names the cures. */
+export const waiting = ({ node, status }) => ({
+  level: 'warn',
+  headline: `${node} waits for a cluster`,
+  sentences: status.nodes.flatMap(({ node, report }) => (report?.warnings ?? []).map(text => `${node}: ${text}`)),
+});
+
 /** @returns The level (good, busy, warn or bad), a headline, and sentences. */
 export function judge({ status, transfers }, ring) {
-  const { nodes } = status;
+  const newcomers = status.nodes.filter(node => isNewcomer(node, ring));
+  const nodes = status.nodes.filter(node => !newcomers.includes(node));
   const of = word => nodes.filter(node => stateOf(node).word === word).map(node => node.node);
   const [down, suspect] = [of('down'), of('suspect')];
-  const answering = nodes.filter(node => node.answers).length;
+  const answering = status.nodes.filter(node => node.answers).length;
   const sites = judgeSites(status);
-  const said = [...sites.said, ...nodes.flatMap(node => troubles(node, answering)), ...thin(ring, nodes), ...warnings(nodes)];
+  const said = [...sites.said, ...nodes.flatMap(node => troubles(node, answering)), ...thin(ring, nodes), ...warnings(status.nodes)];
   if (down.length > 0) said.push(`Restart ${list(down)} to catch up on missed writes. If permanently lost: dynamo admin replace.`);
   const news = [...sites.news];
+  for (const { node, address, answers } of newcomers) {
+    const isStaged = status.staged.some(change => change.node === node || change.by === node);
+    if (!answers) said.push(`${node} has not joined, and is not responding. Start it, or remove it: dynamo admin force-remove ${node}.`);
+    else if (!isStaged) news.push(`${node} holds no data, and waits for: dynamo admin join ${address}.`);
+  }
   for (const { bucket, index, state, failure } of (status.indexes ?? []).filter(one => one.state !== 'current')) {
     const sentence = `The index ${index} of ${bucket} is ${state}${failure ? `: ${failure}` : ''}.`;
     (state === 'behind' || failure ? said : news).push(sentence);
@@ -25,10 +38,17 @@ export function judge({ status, transfers }, ring) {
   const level = lost.length > 0 || nodes.some(node => node.report?.storeFailure) ? 'bad' : said.length > 0 ? 'warn' : news.length > 0 ? 'busy' : 'good';
   const headline = lost.length > 0 ? lost.join('. ')
     : suspect.length > 0 ? `${list(suspect)} may be down`
-    : level === 'bad' || level === 'warn' ? 'All nodes are up, with warnings'
-    : `${nodes.length === 1 ? 'The only node is' : `All ${nodes.length} nodes are`} up${transfers.left > 0 ? '; ring change in progress' : ''}`;
+    : level === 'bad' || level === 'warn' ? `All nodes${newcomers.length > 0 ? ' of the ring' : ''} are up, with warnings`
+    : `${nodes.length === 1 ? 'The only node is' : `All ${nodes.length} nodes are`} up${transfers.left > 0 ? '; ring change in progress' : ''}${joining(newcomers)}`;
   return { level, headline, sentences: [...said, ...news] };
 }
+
+// Once its join is committed, a node is in the ring's table.
+const isNewcomer = ({ node, status, partitions }, ring) =>
+  status === 'joining' && partitions === 0 && !ring?.table.some(({ toCome }) => toCome.includes(node));
+
+const joining = newcomers =>
+  newcomers.length === 0 ? '' : `; ${list(newcomers.map(({ node }) => node))} ${newcomers.length === 1 ? 'waits' : 'wait'} to join`;
 
 function troubles({ node, answers, unseenBy, report }, answering) {
   const said = [];
