@@ -257,6 +257,7 @@ public sealed partial class CredentialsTests
     [Theory]
     [InlineData("e7b86950")]
     [InlineData("a6fdea25")]
+    [InlineData("51d395b8")]
     public void The_folder_of_a_former_release_is_listed_renewed_and_revoked_from(string release)
     {
         Directory.Delete(_folder.Path, recursive: true);

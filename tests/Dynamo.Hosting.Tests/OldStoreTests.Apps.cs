@@ -25,6 +25,8 @@ public sealed partial class OldStoreTests
     [InlineData("19284a6c/apps", "killed")]
     [InlineData("a6fdea25/apps", "stopped")]
     [InlineData("a6fdea25/apps", "killed")]
+    [InlineData("51d395b8/apps", "stopped")]
+    [InlineData("51d395b8/apps", "killed")]
     public async Task Grants_a_declared_index_a_journal_and_a_key_ring_of_a_former_version_are_whole(string kept, string store)
     {
         Versions.Unpack($"{kept}/{store}.tar.gz", _folder.At("n1/store.db"));

@@ -17,6 +17,8 @@ public sealed partial class OldStoreTests
     [InlineData("a67d416f/ballots", "killed")]
     [InlineData("a6fdea25/ballots", "stopped")]
     [InlineData("a6fdea25/ballots", "killed")]
+    [InlineData("51d395b8/ballots", "stopped")]
+    [InlineData("51d395b8/ballots", "killed")]
     public async Task The_open_proposal_of_a_former_version_is_committed(string kept, string store)
     {
         Versions.Unpack($"{kept}/{store}.tar.gz", _folder.At("n1/store.db"));
@@ -33,6 +35,7 @@ public sealed partial class OldStoreTests
     [Theory]
     [InlineData("a67d416f/ballots")]
     [InlineData("a6fdea25/ballots")]
+    [InlineData("51d395b8/ballots")]
     public async Task The_linearizable_bucket_in_the_backup_of_a_former_version_restores(string kept)
     {
         using var node = await StartAsync("n1", "");

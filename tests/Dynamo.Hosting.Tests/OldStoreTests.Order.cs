@@ -22,6 +22,8 @@ public sealed partial class OldStoreTests
     [InlineData("c46d5e46/order", "killed")]
     [InlineData("a6fdea25/order", "stopped")]
     [InlineData("a6fdea25/order", "killed")]
+    [InlineData("51d395b8/order", "stopped")]
+    [InlineData("51d395b8/order", "killed")]
     public async Task The_order_of_a_former_version_keeps_its_offsets_and_goes_on(string kept, string store)
     {
         Versions.Unpack($"{kept}/{store}.tar.gz", _folder.At("n1/store.db"));
@@ -35,6 +37,7 @@ public sealed partial class OldStoreTests
     [InlineData("19284a6c/order")]
     [InlineData("c46d5e46/order")]
     [InlineData("a6fdea25/order")]
+    [InlineData("51d395b8/order")]
     public async Task The_order_in_the_backup_of_a_former_version_keeps_its_offsets_and_goes_on(string kept)
     {
         using var node = await StartAsync("n1", "");
@@ -47,6 +50,7 @@ public sealed partial class OldStoreTests
     [Theory]
     [InlineData("c46d5e46/order")]
     [InlineData("a6fdea25/order")]
+    [InlineData("51d395b8/order")]
     public async Task The_blocked_id_of_a_former_version_is_reported(string kept)
     {
         Versions.Unpack($"{kept}/blocked.tar.gz", _folder.At("n1/store.db"));

@@ -13,6 +13,7 @@ public sealed partial class OldStoreTests
     [Theory]
     [InlineData("19284a6c")]
     [InlineData("a6fdea25")]
+    [InlineData("51d395b8")]
     public async Task The_salvage_of_a_former_version_restores_every_record_and_hint(string release)
     {
         using var node = await StartAsync("n1", "");

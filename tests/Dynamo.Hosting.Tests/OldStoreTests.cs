@@ -54,6 +54,8 @@ public sealed partial class OldStoreTests : IDisposable
     [InlineData("19284a6c/feed", "killed")]
     [InlineData("a6fdea25/feed", "stopped")]
     [InlineData("a6fdea25/feed", "killed")]
+    [InlineData("51d395b8/feed", "stopped")]
+    [InlineData("51d395b8/feed", "killed")]
     public async Task Items_and_a_feed_of_a_former_version_are_served_and_its_cursor_resumes(string kept, string store)
     {
         Versions.Unpack($"{kept}/{store}.tar.gz", _folder.At("n1/store.db"));
@@ -81,6 +83,7 @@ public sealed partial class OldStoreTests : IDisposable
     [InlineData("dab1e58a/links")]
     [InlineData("19284a6c/links")]
     [InlineData("a6fdea25/links")]
+    [InlineData("51d395b8/links")]
     public async Task Linked_data_centres_of_a_former_version_stay_linked_and_send_what_was_pending(string kept)
     {
         foreach (var site in (string[])["east", "west"]) Versions.Unpack($"{kept}/{site}.tar.gz", _folder.At($"{site}/store.db"));
@@ -105,6 +108,7 @@ public sealed partial class OldStoreTests : IDisposable
     [InlineData("dab1e58a/index")]
     [InlineData("19284a6c/index")]
     [InlineData("a6fdea25/index")]
+    [InlineData("51d395b8/index")]
     public async Task An_index_of_a_former_version_serves_at_once_and_catches_up(string kept)
     {
         Versions.Unpack($"{kept}/stopped.tar.gz", _folder.At("n1/store.db"));

@@ -30,7 +30,7 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
 
     /// <summary>The backups of later releases are of clusters into which that of 0.4.0 was restored.</summary>
     public static TheoryData<string> Releases =>
-        ["e485c56", "3e7b019f", "5a4d7f9f", "b9e9239e", "2eb76d04", "dab1e58a", "19284a6c", "a6fdea25"];
+        ["e485c56", "3e7b019f", "5a4d7f9f", "b9e9239e", "2eb76d04", "dab1e58a", "19284a6c", "a6fdea25", "51d395b8"];
 
     public async Task InitializeAsync()
     {
@@ -105,6 +105,7 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
     [InlineData("dab1e58a/deltas")]
     [InlineData("19284a6c/deltas")]
     [InlineData("a6fdea25/deltas")]
+    [InlineData("51d395b8/deltas")]
     public async Task The_delta_backup_of_a_release_restores(string kept)
     {
         using var target = BackupTargets.Open(Versions.At(kept));
