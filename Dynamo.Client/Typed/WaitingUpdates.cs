@@ -31,6 +31,9 @@ internal sealed class UpdateCall<T>(Update<T> update, RequestSettings settings, 
 
     public bool IsWithdrawn { get; set; }
 
+    /// <summary>Its node among the waiting calls of its kind, by which it leaves them in constant time.</summary>
+    public LinkedListNode<UpdateCall<T>> Place => field ??= new(this);
+
     public void End(UpdateOutcome<T> outcome) => Outcome = Task.FromResult(outcome);
 
     public void Fail(Exception error) => Outcome = Task.FromException<UpdateOutcome<T>>(error);
@@ -45,7 +48,7 @@ internal sealed class WaitingUpdates<T>
     private static readonly ConditionalWeakTable<DynamoClient, WaitingUpdates<T>> OfClients = [];
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<object, List<UpdateCall<T>>> _byKind = [];
+    private readonly Dictionary<object, LinkedList<UpdateCall<T>>> _byKind = [];
     private long _calls;
 
     /// <summary>The number of the latest call.</summary>
@@ -59,7 +62,7 @@ internal sealed class WaitingUpdates<T>
         {
             call.Kind = kind;
             call.Number = ++_calls;
-            ListOf(kind).Add(call);
+            ListOf(kind).AddLast(call.Place);
         }
     }
 
@@ -69,8 +72,7 @@ internal sealed class WaitingUpdates<T>
     {
         lock (_gate)
         {
-            if (!call.IsWithdrawn && _byKind.TryGetValue(call.Kind!, out var calls) && calls.Remove(call) && calls.Count == 0)
-                _byKind.Remove(call.Kind!);
+            Remove(call);
             call.IsWithdrawn = true;
             return call.Round?.Task ?? Task.CompletedTask;
         }
@@ -82,10 +84,12 @@ internal sealed class WaitingUpdates<T>
         lock (_gate)
         {
             if (!_byKind.TryGetValue(leader.Kind!, out var calls)) return [];
-            var taken = calls[..Math.Min(calls.Count, MaxTaken)];
-            calls.RemoveRange(0, taken.Count);
-            if (calls.Count == 0) _byKind.Remove(leader.Kind!);
-            foreach (var call in taken) call.Round = new();
+            List<UpdateCall<T>> taken = [.. calls.Take(MaxTaken)];
+            foreach (var call in taken)
+            {
+                Remove(call);
+                call.Round = new();
+            }
             return taken;
         }
     }
@@ -96,10 +100,19 @@ internal sealed class WaitingUpdates<T>
         lock (_gate)
         {
             var open = taken.FindAll(call => call is { Outcome: null, IsWithdrawn: false });
-            if (open.Count > 0) ListOf(open[0].Kind!).InsertRange(0, open);
+            open.Reverse();
+            foreach (var call in open) ListOf(call.Kind!).AddFirst(call.Place);
         }
         foreach (var call in taken) call.Round!.SetResult();
     }
 
-    private List<UpdateCall<T>> ListOf(object kind) => CollectionsMarshal.GetValueRefOrAddDefault(_byKind, kind, out _) ??= [];
+    private void Remove(UpdateCall<T> call)
+    {
+        if (call.Place.List is not { } calls) return;
+        calls.Remove(call.Place);
+        if (calls.Count == 0) _byKind.Remove(call.Kind!);
+    }
+
+    private LinkedList<UpdateCall<T>> ListOf(object kind) =>
+        CollectionsMarshal.GetValueRefOrAddDefault(_byKind, kind, out _) ??= [];
 }
