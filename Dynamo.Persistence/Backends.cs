@@ -37,9 +37,10 @@ internal sealed class Backends(ExtendedActorSystem system) : IExtension
         }
     }
 
-    /// <summary>The backends of all configured journals that have a client. No actor can use the others.</summary>
+    /// <summary>The backends of all configured journals that have a bucket and a client. No actor can use the others.</summary>
     public IEnumerable<Backend> Journals() =>
         from journal in PluginSections.In(system.Settings.Config, typeof(DynamoJournal))
+        where JournalSettings.BucketIn(journal.Section) is not null
         where JournalSettings.From(journal.Section).ConnectionString.Length > 0 || SharedClient() is not null
         select For(journal.Section);
 

@@ -11,7 +11,9 @@ public static class DynamoPersistenceHosting
     /// <summary>Adds the journal and the snapshot store with their health checks, and the read journal.</summary>
     /// <param name="builder">The actor system's builder.</param>
     /// <param name="connectionString">For a client of the journal's own; null: that of <c>AddDynamoClient</c>.</param>
-    /// <param name="bucket">Holds the events and snapshots; null: as HOCON says, by default "persistence".</param>
+    /// <param name="bucket">
+    /// Holds the events and snapshots. Each application needs its own. Null: HOCON must name it, or the start fails.
+    /// </param>
     /// <param name="journal">Adds event adapters.</param>
     /// <param name="isDefault">False: only the actors that name the plugins' ids use them.</param>
     public static AkkaConfigurationBuilder WithDynamoPersistence(

@@ -11,7 +11,9 @@ internal sealed record JournalSettings(
     public static JournalSettings From(Config section)
     {
         section = section.WithFallback(DynamoPersistence.DefaultConfig.GetConfig(DynamoPersistence.JournalId));
-        var bucket = section.GetString("bucket", "") ?? "";
+        var bucket = BucketIn(section) ?? throw new ConfigurationException(
+            "the journal has no bucket: pass the application's own to WithDynamoPersistence, or set bucket in the journal's "
+            + "section. Existing journals without this setting are in the bucket persistence");
         if (StorageKey.WhyNotBucket(bucket) is { } reason)
             throw new ConfigurationException($"the persistence setting bucket is invalid: {reason}");
         var valueBytes = Read(
@@ -23,6 +25,9 @@ internal sealed record JournalSettings(
             Read(section, "sequencer", "on or off", key => section.GetBoolean(key), _ => true),
             section.GetString("serializer", "") is { Length: > 0 } name ? name : null);
     }
+
+    /// <returns>Null: the section names none, so no actor can use its journal.</returns>
+    public static string? BucketIn(Config section) => section.GetString("bucket", "") is { Length: > 0 } bucket ? bucket : null;
 
     public static TimeSpan Interval(Config section, string name, int minMs) => Read(
         section, name, $"from {minMs}ms to 1d", key => section.GetTimeSpan(key),

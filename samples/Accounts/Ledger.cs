@@ -22,6 +22,8 @@ public sealed class BookingTagger : IWriteEventAdapter
 /// <summary>A projection: the balances of all accounts. It is in memory, so each process builds it from the first event.</summary>
 public sealed partial class Ledger(ActorSystem system, NodeAddress node, ILogger<Ledger> log) : BackgroundService
 {
+    public const string JournalBucket = "persistence";
+
     // A projection in a database saves the offset in the transaction of each event.
     private Offset _offset = Offset.NoOffset();
 
@@ -52,7 +54,7 @@ public sealed partial class Ledger(ActorSystem system, NodeAddress node, ILogger
     {
         await using var admin = DynamoAdmin.Open();
         await admin.InitAsync(node, TimeSpan.FromSeconds(10), stop);
-        await admin.SetFeedAsync(node, "persistence", TimeSpan.FromHours(24), TimeSpan.FromSeconds(10), stop);
+        await admin.SetFeedAsync(node, JournalBucket, TimeSpan.FromHours(24), TimeSpan.FromSeconds(10), stop);
     }
 
     private async Task FollowAsync(CancellationToken stop)

@@ -72,6 +72,7 @@ public sealed partial class OldStoreTests
         using var system = ActorSystem.Create("bank", ConfigurationFactory.ParseString("""
             akka.loglevel = OFF
             akka.persistence.journal.plugin = "akka.persistence.journal.dynamo"
+            akka.persistence.journal.dynamo.bucket = persistence
             akka.persistence.snapshot-store.plugin = "akka.persistence.snapshot-store.dynamo"
             """).WithFallback(DynamoPersistence.DefaultConfig));
         DynamoPersistence.UseClient(system, dynamo);

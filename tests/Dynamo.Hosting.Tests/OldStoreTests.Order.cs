@@ -72,6 +72,7 @@ public sealed partial class OldStoreTests
         var system = ActorSystem.Create("bank", ConfigurationFactory.ParseString("""
             akka.loglevel = OFF
             akka.persistence.journal.plugin = "akka.persistence.journal.dynamo"
+            akka.persistence.journal.dynamo.bucket = persistence
             akka.persistence.journal.dynamo.sequencer = on
             """).WithFallback(DynamoPersistence.DefaultConfig));
         DynamoPersistence.UseClient(system, dynamo);

@@ -46,7 +46,7 @@ public sealed class SetupTests(SharedCluster cluster) : PluginTest(cluster)
         await nodes.AwaitConvergenceAsync();
         await nodes.CrashAsync(nodes.Nodes[3]);
         await nodes.AwaitMembershipAsync();
-        using var host = await StartAsync(nodes.ClientAt(nodes.Nodes[0]), akka => akka.WithDynamoPersistence());
+        using var host = await StartAsync(nodes.ClientAt(nodes.Nodes[0]), akka => akka.WithDynamoPersistence(bucket: Bucket));
         var puppet = SpawnIn(host);
         ExpectMsg(0L);
         Write(puppet, "a");
@@ -74,7 +74,7 @@ public sealed class SetupTests(SharedCluster cluster) : PluginTest(cluster)
         });
         await client.GetAsync("k");
         Assert.Equal("west", client.Datacenter);
-        using var host = await StartAsync(client, akka => akka.WithDynamoPersistence());
+        using var host = await StartAsync(client, akka => akka.WithDynamoPersistence(bucket: Bucket));
         SpawnIn(host);
         ExpectMsg<DynamoUnavailableException>();
         await host.StopAsync();
@@ -123,15 +123,23 @@ public sealed class SetupTests(SharedCluster cluster) : PluginTest(cluster)
 
     [Theory]
     [InlineData("bucket = ok", "has no client")]
-    [InlineData("bucket = \"\"", "bucket is invalid")]
+    [InlineData("bucket = a-name-that-is-longer-than-the-sixty-four-bytes-that-a-bucket-may-have", "bucket is invalid")]
     [InlineData("value-bytes = lots", "value-bytes must be from 1KiB to 8MiB (got 'lots')")]
     [InlineData("sequencer = maybe", "sequencer must be on or off (got 'maybe')")]
     [InlineData("purge-delay = -1s", "purge-delay must be from 100ms to 1d")]
     public async Task A_wrong_setting_fails_the_start(string setting, string message)
     {
         var error = await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(null, akka =>
-            akka.WithDynamoPersistence().AddHocon($"{DynamoPersistence.JournalId}.{setting}", HoconAddMode.Prepend)));
+            akka.WithDynamoPersistence(bucket: Bucket).AddHocon($"{DynamoPersistence.JournalId}.{setting}", HoconAddMode.Prepend)));
         Assert.Contains(message, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_journal_without_a_bucket_fails_the_start_and_names_the_former_default()
+    {
+        var error = await Assert.ThrowsAsync<ConfigurationException>(
+            () => StartAsync(Cluster.Client, akka => akka.WithDynamoPersistence()));
+        Assert.EndsWith("are in the bucket persistence", error.Message, StringComparison.Ordinal);
     }
 
     private static async Task<IHost> StartAsync(IDynamoClient? client, Action<AkkaConfigurationBuilder> configure)

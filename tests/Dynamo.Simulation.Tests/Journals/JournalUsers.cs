@@ -175,6 +175,7 @@ internal sealed class JournalUsers
               snapshot-store.plugin = "{{DynamoPersistence.SnapshotStoreId}}"
               journal.dynamo { value-bytes = {{Entity.ValueBytes}}B, purge-delay = {{(_purges ? "1s" : "10m")}} }
               journal.dynamo {
+                bucket = {{Bucket}}
                 sequencer = {{(hasSequencer ? "on" : "off")}}
                 event-adapters.tagger = "{{typeof(Tagger).AssemblyQualifiedName}}"
                 event-adapter-bindings { "System.Byte[]" = tagger }

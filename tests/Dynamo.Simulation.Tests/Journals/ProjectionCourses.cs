@@ -221,6 +221,7 @@ internal sealed class ProjectionCourses
             akka.persistence {
               journal.plugin = "{{DynamoPersistence.JournalId}}"
               snapshot-store.plugin = "{{DynamoPersistence.SnapshotStoreId}}"
+              journal.dynamo.bucket = {{JournalUsers.Bucket}}
               journal.dynamo { purge-delay = 3s, sequencer = {{(app == _sequencer ? "on" : "off")}} }
             }
             """);
