@@ -47,7 +47,6 @@ public abstract class DynamoException : Exception
         DynamoStaleException => FailureCodes.Stale,
         DynamoQuorumException => FailureCodes.QuorumNotMet,
         DynamoReplicationException => FailureCodes.NotReplicated,
-        DynamoOutcomeUnknownException => FailureCodes.OutcomeUnknown,
         DynamoUnavailableException { IsTimeout: true } => FailureCodes.Timeout,
         _ => Violation?.Code ?? FailureCodes.Unavailable,
     };
@@ -144,17 +143,6 @@ public sealed class DynamoReplicationException : DynamoException
 
     /// <summary>The data centres that have not confirmed. Empty if the bucket has no other, or no node could tell.</summary>
     public IReadOnlyList<string> Missing { get; }
-}
-
-/// <summary>
-/// A document's operation log can no longer show whether an operation was applied. Do not repeat the operation: it might be
-/// applied twice.
-/// </summary>
-public sealed class DynamoOutcomeUnknownException : DynamoException
-{
-    /// <summary>Creates the exception.</summary>
-    public DynamoOutcomeUnknownException(string message)
-        : base(message) => MayHaveTakenEffect = true;
 }
 
 /// <summary>No node answered in time, or none that did could serve.</summary>

@@ -179,16 +179,9 @@ public sealed class DynamoCollection<T>
         bool keepsTtl = false, int maxTries = 20, CancellationToken cancellation = default) =>
         _bucket.At(sort).UpdateIfAsync(Key, condition, mutate, settings, keepsTtl, maxTries, cancellation);
 
-    /// <inheritdoc cref="DynamoBucket{T}.UpdateOnceAsync"/>
-    public Task<OperationOutcome<T>> UpdateOnceAsync(
-        DynamoSortKey sort, string operationId, OperationLogMember<T> log, Func<T?, bool> condition, Func<T?, T> change,
-        TimeSpan? retryFor = null, RequestSettings? settings = null, CancellationToken cancellation = default,
-        bool? keepsTtl = null) =>
-        _bucket.At(sort).UpdateOnceAsync(Key, operationId, log, condition, change, retryFor, settings, cancellation, keepsTtl);
-
     /// <inheritdoc cref="DynamoBucket{T}.Ledger"/>
     public DynamoLedger<T, TLine> Ledger<TLine>(
-        DynamoSortKey sort, DynamoCollection<TLine> lines, Func<T, OperationLog?> getLog, Func<T, OperationLog, T> setLog) =>
+        DynamoSortKey sort, DynamoBucket<TLine> lines, Func<T, OperationLog?> getLog, Func<T, OperationLog, T> setLog) =>
         _bucket.At(sort).Ledger(Key, lines, getLog, setLog);
 
     /// <inheritdoc cref="DynamoBucket{T}.GetBatchAsync"/>

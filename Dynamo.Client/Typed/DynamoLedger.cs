@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Dynamo.Core.Errors;
-using Dynamo.Core.Ring;
 
 namespace Dynamo.Client.Typed;
 
@@ -12,11 +11,11 @@ namespace Dynamo.Client.Typed;
 /// <typeparam name="TLine">The type of the lines.</typeparam>
 public sealed class DynamoLedger<T, TLine>
 {
-    internal DynamoLedger(DynamoBucket<T> documents, string key, DynamoCollection<TLine> lines, LogAccess<T> member)
+    internal DynamoLedger(DynamoBucket<T> documents, string key, DynamoBucket<TLine> lines, LogAccess<T> member)
     {
         Documents = documents;
         Key = key;
-        Lines = new(lines);
+        LinesBucket = lines;
         Member = member;
     }
 
@@ -24,7 +23,7 @@ public sealed class DynamoLedger<T, TLine>
 
     internal string Key { get; }
 
-    internal LedgerLines<TLine> Lines { get; }
+    internal DynamoBucket<TLine> LinesBucket { get; }
 
     internal LogAccess<T> Member { get; }
 
@@ -39,7 +38,8 @@ public sealed class DynamoLedger<T, TLine>
     /// <param name="retryFor">No retry starts later than this. Null: one minute.</param>
     /// <param name="cancellation">Cancels the wait; the operation may still take effect.</param>
     /// <exception cref="DynamoBadRequestException">
-    /// Another request has used the id (code operation-mismatch), or the document has an expiry or another ledger.
+    /// Another request has used the id (code operation-mismatch). Or the document has an expiry, has its lines in another
+    /// bucket, or has lost its log. Or the lines of a new ledger would be in a linearizable bucket.
     /// </exception>
     /// <exception cref="DynamoException">The time is over. It is always safe to repeat the call with the same id.</exception>
     /// <exception cref="NotSupportedException">The stored document would lack the log.</exception>
@@ -62,12 +62,18 @@ public sealed class DynamoLedger<T, TLine>
     /// <param name="select">Adds bounds, a direction or a limit to the query of all lines; null: all are read.</param>
     /// <param name="cancellation">Ends the read.</param>
     /// <exception cref="DynamoException">See its derived types.</exception>
-    public IAsyncEnumerable<LedgerLine<TLine>> ReadAsync(
-        Func<DynamoQuery, DynamoQuery>? select = null, CancellationToken cancellation = default)
+    public async IAsyncEnumerable<LedgerLine<TLine>> ReadAsync(
+        Func<DynamoQuery, DynamoQuery>? select = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        var query = Lines.Items.QueryOf(select);
-        var lines = MergeAsync(query, query.ToRange(), cancellation);
-        return query.Limit is { } limit ? lines.Take(limit) : lines;
+        // The document comes first: a line that has left its log by then is on a majority.
+        var document = await Documents.GetAsync(Key, RequestSettings.Permanent, cancellation).ConfigureAwait(false);
+        var log = LogOf(document);
+        var lines = LinesOf(log);
+        var query = lines.Items.QueryOf(select);
+        if (Member.Of(document) is null) await RefuseOrphanedLinesAsync(log, turn: null, cancellation).ConfigureAwait(false);
+        var merged = MergeAsync(log, lines, query, cancellation);
+        if (query.Limit is { } limit) merged = merged.Take(limit);
+        await foreach (var line in merged.ConfigureAwait(false)) yield return line;
     }
 
     /// <summary>
@@ -88,39 +94,69 @@ public sealed class DynamoLedger<T, TLine>
         return await new LedgerClosing<T, TLine>(this, condition, closed, cancellation).CloseAsync(retryFor).ConfigureAwait(false);
     }
 
-    /// <exception cref="DynamoBadRequestException">The document has another ledger.</exception>
+    /// <summary>A stored ledger keeps its collection, whatever that is called.</summary>
     internal LedgerLog LogOf(Versioned<T> document)
     {
-        var log = LedgerLog.Of(Member.Of(document), Lines.Name);
-        return log.Name == Lines.Name ? log : throw log.Refusal(Documents.Subject(Key));
+        var log = Member.Of(document);
+        return log?.Ledger ?? LedgerLog.Converted(log, LedgerName.Of(LinesBucket.Name, Documents.Key(Key)));
     }
 
-    /// <exception cref="DynamoBadRequestException">The document has another ledger, or an expiry.</exception>
-    internal LedgerLog LogToChange(Versioned<T> document) => document.Ttl is null ? LogOf(document)
-        : throw DynamoBadRequestException.Of(new(
-            $"{Documents.Subject(Key)} expires, and would take its pending lines with it: first update it with the TTL never", "ttl",
-            Code: FailureCodes.Unsupported));
-
-    // The document comes first: a line that has left its log by then is on a majority.
-    private async IAsyncEnumerable<LedgerLine<TLine>> MergeAsync(
-        DynamoQuery query, SortRange range, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <exception cref="DynamoBadRequestException">The document expires, or a new ledger's bucket is linearizable.</exception>
+    internal LedgerLog LogToChange(Versioned<T> document)
     {
-        var document = await Documents.GetAsync(Key, RequestSettings.Permanent, cancellation).ConfigureAwait(false);
+        if (document.Ttl is not null)
+            throw Refusal("ttl", "expires, and would take its pending lines with it: first update it with the TTL never");
+        if (Member.Of(document)?.Ledger is null && LinesBucket.IsLinearizable)
+        {
+            throw Refusal(
+                "lines", $"cannot keep its lines in {LinesBucket.Name}, which is linearizable: pass an ordinary bucket to Ledger()");
+        }
+        return LogOf(document);
+    }
+
+    /// <exception cref="DynamoBadRequestException">The log names another bucket.</exception>
+    internal LedgerLines<TLine> LinesOf(LedgerLog log) => LedgerName.CollectionIn(LinesBucket.Name, log.Name) is { } key
+        ? new(LinesBucket.Collection(key))
+        : throw Refusal("ledger", $"has its ledger in {log.Name}: pass that bucket to Ledger(), and not {LinesBucket.Name}");
+
+    /// <summary>Call for a document without a log. Lines in its collection would pass for its operations.</summary>
+    /// <param name="log">The log that the document would get.</param>
+    /// <param name="turn">The settings of the document's turn. Null: the requests are outside of it.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    internal async Task RefuseOrphanedLinesAsync(LedgerLog log, RequestSettings? turn, CancellationToken cancellation)
+    {
+        if (!await LinesOf(log).AnyAsync(turn, cancellation).ConfigureAwait(false)) return;
+        // Another caller may have made the first operation meanwhile.
+        var later = await Documents.GetAsync(Key, turn ?? RequestSettings.Permanent, cancellation).ConfigureAwait(false);
+        if (Member.Of(later)?.Ledger?.Name == log.Name) return;
+        throw Refusal(
+            "ledger",
+            $"has no operation log, but {log.Name} has lines, as after an overwrite or a delete: "
+            + "restore the document, or erase the lines");
+    }
+
+    private DynamoBadRequestException Refusal(string field, string reason) =>
+        DynamoBadRequestException.Of(new($"{Documents.Subject(Key)} {reason}", field, Code: FailureCodes.Unsupported));
+
+    private static async IAsyncEnumerable<LedgerLine<TLine>> MergeAsync(
+        LedgerLog log, LedgerLines<TLine> lines, DynamoQuery query, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var range = query.ToRange();
         var sign = query.Descending ? -1 : 1;
         var order = Comparer<DynamoSortKey>.Create((a, b) => sign * a.Bytes.Span.SequenceCompareTo(b.Bytes.Span));
-        var pending = new Queue<PendingLine>(LogOf(document).Pending
+        var pending = new Queue<PendingLine>(log.Pending
             .Where(line => range.Contains(DynamoSortKey.FromText(line.Id).Bytes.Span))
             .OrderBy(line => DynamoSortKey.FromText(line.Id), order));
-        var items = Lines.Items.QueryAsync(_ => query with { BoundsAreText = true }, RequestSettings.Majority, cancellation);
+        var items = lines.Items.QueryAsync(_ => query with { BoundsAreText = true }, RequestSettings.Majority, cancellation);
         await foreach (var item in items.ConfigureAwait(false))
         {
             while (pending.TryPeek(out var line) && order.Compare(line.Id, item.Sort) <= 0)
             {
                 pending.Dequeue();
-                if (line.Id != item.Sort) yield return new(line.Id, Lines.Decoded(line));
+                if (line.Id != item.Sort) yield return new(line.Id, lines.Decoded(line));
             }
             yield return new(item.Sort.ToString(), item.Value);
         }
-        foreach (var line in pending) yield return new(line.Id, Lines.Decoded(line));
+        foreach (var line in pending) yield return new(line.Id, lines.Decoded(line));
     }
 }

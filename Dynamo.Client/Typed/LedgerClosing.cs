@@ -11,12 +11,18 @@ internal sealed class LedgerClosing<T, TLine>(
 
     public async Task<bool> CloseAsync(TimeSpan? retryFor)
     {
-        var update = await RetryAsync(retryFor, RequestSettings.Permanent, keepsTtl: false, cancellation).ConfigureAwait(false);
+        var update = await RetryAsync(retryFor, cancellation).ConfigureAwait(false);
         return ledger.LogOf(update.Current).IsClosed;
     }
 
-    public override async Task PrepareAsync(UpdateRound<T> round) =>
-        _written = await ledger.Lines.CompleteAsync(ledger.LogToChange(Bucket.Resolved(Key, round.Read)), round.Turn).ConfigureAwait(false);
+    public override async Task PrepareAsync(UpdateRound<T> round)
+    {
+        var document = Bucket.Resolved(Key, round.Read);
+        var log = ledger.LogToChange(document);
+        if (ledger.Member.Of(document) is null)
+            await ledger.RefuseOrphanedLinesAsync(log, round.Turn, cancellation).ConfigureAwait(false);
+        _written = await ledger.LinesOf(log).CompleteAsync(log, round.Turn).ConfigureAwait(false);
+    }
 
     protected override Change<T>? Decide(Versioned<T> current, UpdateRound<T> round)
     {
@@ -25,6 +31,6 @@ internal sealed class LedgerClosing<T, TLine>(
         if (IsInDoubt && Attempt!.IsUnchanged(current)) return Attempt.Change;
         IsInDoubt = false;
         if (!condition(current.Value)) return null;
-        return Prepare(round, closed, new(log.Without(_written) with { IsClosed = true }), ledger.Member);
+        return Prepare(round, closed, log.Without(_written) with { IsClosed = true }, ledger.Member);
     }
 }

@@ -5,8 +5,6 @@ internal sealed class LedgerLines<TLine>(DynamoCollection<TLine> items)
 {
     private readonly DynamoBucket<TLine> _bucket = items.Bucket;
 
-    public string Name => $"{_bucket.Name}/{items.Key}";
-
     public DynamoCollection<TLine> Items => items;
 
     public PendingLine Encoded(string id, TLine line) => new(id, _bucket.Encoded(line));
@@ -24,7 +22,7 @@ internal sealed class LedgerLines<TLine>(DynamoCollection<TLine> items)
     public Task<PutResult> PutAsync(PendingLine line, DynamoContext context, RequestSettings? turn, CancellationToken cancellation) =>
         _bucket.Client.PutAsync(KeyOf(line.Id), line.Line, context, _bucket.WithType(MajorityIn(turn)), cancellation);
 
-    public async Task<bool> AnyAsync(RequestSettings turn, CancellationToken cancellation) =>
+    public async Task<bool> AnyAsync(RequestSettings? turn, CancellationToken cancellation) =>
         await items.QueryAsync(all => all with { Limit = 1, ErrorsPerItem = true }, MajorityIn(turn), cancellation)
             .AnyAsync(cancellation).ConfigureAwait(false);
 

@@ -1,5 +1,3 @@
-using Dynamo.Core.Errors;
-
 namespace Dynamo.Client.Typed;
 
 /// <summary>A line that a majority of its primaries may not hold yet.</summary>
@@ -8,7 +6,7 @@ namespace Dynamo.Client.Typed;
 internal sealed record PendingLine(string Id, ReadOnlyMemory<byte> Line);
 
 /// <summary>The operation log of a document with a ledger. Each applied id is in here, or has its line in the ledger.</summary>
-/// <param name="Name">The bucket and the key of the lines.</param>
+/// <param name="Name">See <see cref="LedgerName"/>.</param>
 /// <param name="Count">The number of all operations.</param>
 /// <param name="Pending">Oldest first.</param>
 /// <param name="Former">The ids from before the document had a ledger, whose lines may be missing.</param>
@@ -21,10 +19,11 @@ internal sealed record LedgerLog(string Name, long Count, IReadOnlyList<PendingL
     /// <summary>The former ids whose lines the next call looks for.</summary>
     public IEnumerable<string> DueFormer => Former.Take(FormerIdsPerCall);
 
-    /// <param name="log">Null: the document has none.</param>
-    /// <param name="name">The ledger that a log without one gets.</param>
-    public static LedgerLog Of(OperationLog? log, string name) =>
-        log?.Ledger ?? new(name, log?.Count ?? 0, [], log?.Latest ?? [], IsClosed: false);
+    /// <summary>The log of a new ledger.</summary>
+    /// <param name="former">The document's log without a ledger. Null: it has none.</param>
+    /// <param name="name">The ledger's name.</param>
+    public static LedgerLog Converted(OperationLog? former, string name) =>
+        new(name, former?.Count ?? 0, [], former?.Latest ?? [], IsClosed: false);
 
     public bool HasStateOf(LedgerLog? other) => other?.IsClosed == IsClosed && other.Pending.Count == Pending.Count
         && Pending.Zip(other.Pending).All(lines => lines.First.Line.Span.SequenceEqual(lines.Second.Line.Span));
@@ -38,9 +37,4 @@ internal sealed record LedgerLog(string Name, long Count, IReadOnlyList<PendingL
         Pending = [.. Pending.Where(line => !written.Contains(line.Id))],
         Former = [.. Former.Skip(FormerIdsPerCall), .. DueFormer.Where(id => !written.Contains(id))],
     };
-
-    /// <summary>The failure of a call with no ledger or another one, which would not find the ids that have left the log.</summary>
-    public DynamoBadRequestException Refusal(string subject) => DynamoBadRequestException.Of(new(
-        $"{subject} has its ledger in {Name}: change it only through Ledger() with that collection", "ledger",
-        Code: FailureCodes.Unsupported));
 }

@@ -8,7 +8,8 @@ internal sealed class LedgerOperation<T, TLine>(
     Func<TLine, bool> isSameRequest, CancellationToken cancellation)
     : Operation<T>(ledger.Documents, ledger.Key, $"the operation {id}")
 {
-    private readonly LedgerLines<TLine> _lines = ledger.Lines;
+    // The collection that the last get of the document has named.
+    private LedgerLines<TLine> _lines = null!;
 
     // What the last get of the document, and the get of the line after it, have shown of the id.
     private bool _isInLog;
@@ -19,15 +20,15 @@ internal sealed class LedgerOperation<T, TLine>(
     // The line of the latest attempt.
     private TLine? _line;
 
-    protected override object? Family => IsInDoubt ? null : (_lines.Name, ledger.Member);
+    protected override object? Family => IsInDoubt ? null : (ledger.LinesBucket.Name, ledger.Member);
 
     public async Task<LedgerOutcome<T, TLine>> ApplyAsync(TimeSpan? retryFor)
     {
-        var update = await RetryAsync(retryFor, RequestSettings.Permanent, keepsTtl: false, cancellation).ConfigureAwait(false);
+        var update = await RetryAsync(retryFor, cancellation).ConfigureAwait(false);
         if (update.IsWritten)
         {
             // If this put fails, the line stays pending. Reads show it, and the next call writes it.
-            var line = Attempt!.Log.Ledger!.Pending[^1];
+            var line = Attempt!.Log.Pending[^1];
             await DynamoResult.OfAsync(_lines.PutAsync(line, _stored!.Context, turn: null, cancellation)).ConfigureAwait(false);
             return new(OperationStatus.Applied, update.Current, hasLine: true, _line);
         }
@@ -39,14 +40,17 @@ internal sealed class LedgerOperation<T, TLine>(
 
     public override async Task PrepareAsync(UpdateRound<T> round)
     {
-        var completing = round.Shared is null ? CompleteAsync(round) : Task.CompletedTask;
-        await Task.WhenAll(completing, AskForLineAsync(round)).ConfigureAwait(false);
+        var isFirst = round.Shared is null;
+        var completion = (LedgerCompletion)(round.Shared ??= CompletionOf(Bucket.Resolved(Key, round.Read)));
+        _lines = ledger.LinesOf(completion.Log);
+        var completing = isFirst ? CompleteAsync(completion, round.Turn) : Task.CompletedTask;
+        await Task.WhenAll(completing, AskForLineAsync(completion, round.Turn)).ConfigureAwait(false);
     }
 
     protected override Change<T>? Decide(Versioned<T> current, UpdateRound<T> round)
     {
         var log = ledger.LogOf(current);
-        var completion = (Completion)round.Shared!;
+        var completion = (LedgerCompletion)round.Shared!;
         // An earlier operation of the round may have dropped the id, whose line was then written after this call's get.
         _pending = completion.Log.Pending.Concat(log.Pending).FirstOrDefault(line => line.Id == id);
         _isInLog = _pending is not null || completion.Log.Former.Contains(id, StringComparer.Ordinal);
@@ -60,35 +64,23 @@ internal sealed class LedgerOperation<T, TLine>(
             throw new InvalidOperationException($"isSameRequest rejects the line that the change of the operation {id} has made");
         if (round.Changes == 0) log = log.Without(completion.Written!.OrThrow());
         _line = line;
-        return Prepare(round, document, new(log.With(_lines.Encoded(id, line))), ledger.Member);
+        return Prepare(round, document, log.With(_lines.Encoded(id, line)), ledger.Member);
     }
+
+    private LedgerCompletion CompletionOf(Versioned<T> document) =>
+        new(ledger.LogToChange(document), HadLog: ledger.Member.Of(document) is not null);
 
     // The round's first operation does this for all.
-    private async Task CompleteAsync(UpdateRound<T> round)
-    {
-        var completion = new Completion(ledger.LogToChange(Bucket.Resolved(Key, round.Read)));
-        round.Shared = completion;
-        completion.Written = await DynamoResult.OfAsync(_lines.CompleteAsync(completion.Log, round.Turn)).ConfigureAwait(false);
-    }
+    private async Task CompleteAsync(LedgerCompletion completion, RequestSettings turn) =>
+        completion.Written = await DynamoResult.OfAsync(_lines.CompleteAsync(completion.Log, turn)).ConfigureAwait(false);
 
-    private async Task AskForLineAsync(UpdateRound<T> round)
+    private async Task AskForLineAsync(LedgerCompletion completion, RequestSettings turn)
     {
-        if (!round.Read.IsFound) await RefuseForeignLinesAsync(round.Turn).ConfigureAwait(false);
+        if (!completion.HadLog) await ledger.RefuseOrphanedLinesAsync(completion.Log, turn, cancellation).ConfigureAwait(false);
         // Only now: an id that had left the log before the document's get has its line on a majority.
-        _stored = await _lines.GetAsync(id, round.Turn, cancellation).ConfigureAwait(false);
+        _stored = await _lines.GetAsync(id, turn, cancellation).ConfigureAwait(false);
         // The line may be younger than the first get, and the caller must see a document that has the operation.
-        if (_stored.IsFound) _later = await Bucket.GetAsync(Key, round.Turn, cancellation).ConfigureAwait(false);
-    }
-
-    // Their ids would pass for operations of this document.
-    private async Task RefuseForeignLinesAsync(RequestSettings turn)
-    {
-        if (!await _lines.AnyAsync(turn, cancellation).ConfigureAwait(false)) return;
-        if ((await Bucket.GetAsync(Key, turn, cancellation).ConfigureAwait(false)).IsFound) return;
-        throw DynamoBadRequestException.Of(new(
-            $"{Bucket.Subject(Key)} has no value, but {_lines.Name} has the lines of another or a deleted document: "
-            + "give each document a collection of its own",
-            "ledger", Code: FailureCodes.Unsupported));
+        if (_stored.IsFound) _later = await Bucket.GetAsync(Key, turn, cancellation).ConfigureAwait(false);
     }
 
     private LedgerOutcome<T, TLine> Repeated(Versioned<T> current, TLine line) => isSameRequest(line)
@@ -96,10 +88,13 @@ internal sealed class LedgerOperation<T, TLine>(
         : throw DynamoBadRequestException.Of(new(
             $"another request has used the id {id} on {Bucket.Subject(Key)}: this one was not applied", "operationId",
             Code: FailureCodes.OperationMismatch));
+}
 
-    /// <summary>The log that a round has read, and the ids whose lines it has written.</summary>
-    private sealed record Completion(LedgerLog Log)
-    {
-        public DynamoResult<HashSet<string>>? Written { get; set; }
-    }
+/// <summary>What the operations of one round share, whatever the types of their lines.</summary>
+/// <param name="Log">The log that the round has read, or that of a new ledger.</param>
+/// <param name="HadLog">False: the document is missing, or has no log in either format.</param>
+internal sealed record LedgerCompletion(LedgerLog Log, bool HadLog)
+{
+    /// <summary>The ids whose lines the round has written.</summary>
+    public DynamoResult<HashSet<string>>? Written { get; set; }
 }

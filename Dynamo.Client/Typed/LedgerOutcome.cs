@@ -11,10 +11,10 @@ namespace Dynamo.Client.Typed;
 /// <typeparam name="TLine">The type of the lines.</typeparam>
 public sealed class LedgerOutcome<T, TLine>(OperationStatus status, Versioned<T> current, bool hasLine, TLine? line)
 {
-    /// <inheritdoc cref="OperationOutcome{T}.Status"/>
+    /// <summary>What became of the operation.</summary>
     public OperationStatus Status { get; } = status;
 
-    /// <inheritdoc cref="OperationOutcome{T}.Current"/>
+    /// <summary>The document that the call wrote, or else the last that it read, which may have later operations.</summary>
     public Versioned<T> Current { get; } = current;
 
     /// <summary>False: the operation was refused, or was applied without a line before the document had a ledger.</summary>

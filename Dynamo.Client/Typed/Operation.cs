@@ -15,14 +15,13 @@ internal abstract class Operation<T>(DynamoBucket<T> bucket, string key, string 
     /// <summary>Whether its put may have taken effect, or may still do so. The operation then shares no round.</summary>
     protected bool IsInDoubt { get; set; }
 
-    protected string Unknown => $"the outcome of {name} on {Bucket.Subject(Key)} is unknown";
-
     public override void OnUnknownOutcome() => IsInDoubt = true;
 
     /// <summary>Makes the next <see cref="Attempt"/>.</summary>
     /// <exception cref="NotSupportedException">The stored document would lack the log.</exception>
-    protected Change<T> Prepare(UpdateRound<T> round, T value, OperationLog log, LogAccess<T> member)
+    protected Change<T> Prepare(UpdateRound<T> round, T value, LedgerLog ledger, LogAccess<T> member)
     {
+        var log = new OperationLog(ledger);
         var next = member.Set(value, log);
         var change = new Change<T>(next, Bucket.Encoded(next));
         // Without the log, every repetition would apply the change again.
@@ -32,12 +31,11 @@ internal abstract class Operation<T>(DynamoBucket<T> bucket, string key, string 
                 $"the write would lose the operation log of {Bucket.Subject(Key)}: its two functions must get and "
                 + "set one member, and the codec must store that member with System.Text.Json");
         }
-        Attempt = new(round.Read, change, log, CountBefore: log.Count - 1 - round.Changes, Clock.Now);
+        Attempt = new(round.Read, change, ledger);
         return change;
     }
 
-    protected async Task<UpdateOutcome<T>> RetryAsync(
-        TimeSpan? retryFor, RequestSettings? settings, bool keepsTtl, CancellationToken cancellation)
+    protected async Task<UpdateOutcome<T>> RetryAsync(TimeSpan? retryFor, CancellationToken cancellation)
     {
         var limit = retryFor ?? TimeSpan.FromMinutes(1);
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, TimeSpan.Zero, nameof(retryFor));
@@ -50,11 +48,12 @@ internal abstract class Operation<T>(DynamoBucket<T> bucket, string key, string 
         };
         try
         {
-            return await retry.RunAsync(() => RunAsync(settings, keepsTtl, conflicts, cancellation)).ConfigureAwait(false);
+            return await retry.RunAsync(() => RunAsync(RequestSettings.Permanent, keepsTtl: false, conflicts, cancellation))
+                .ConfigureAwait(false);
         }
         catch (DynamoException e) when (IsInDoubt && e is not DynamoReplicationException)
         {
-            throw UnfinishedCall.Failure(Unknown, e);
+            throw UnfinishedCall.Failure($"the outcome of {name} on {Bucket.Subject(Key)} is unknown", e);
         }
     }
 }

@@ -2,17 +2,15 @@ using System.Text.Json.Serialization;
 
 namespace Dynamo.Client.Typed;
 
-/// <summary>
-/// The member of a document in which <see cref="DynamoBucket{T}.UpdateOnceAsync"/> remembers its latest operations.
-/// </summary>
+/// <summary>The member of a document in which its <see cref="DynamoLedger{T, TLine}"/> keeps its latest operations.</summary>
 /// <remarks>
-/// Its JSON is <c>{"id":"5c1f0e9a7b3d2c48","count":17,"latest":["order-16","order-17"]}</c>. The log of a
-/// <see cref="DynamoLedger{T, TLine}"/> has another format: see docs/use/repeatable-updates.md.
+/// Releases up to 0.15.0 also stored logs without a ledger, which the first call of a ledger converts. See
+/// docs/use/repeatable-updates.md.
 /// </remarks>
 [JsonConverter(typeof(OperationLogJsonConverter))]
 public sealed class OperationLog
 {
-    /// <summary>Creates a log, for a codec that reads one.</summary>
+    /// <summary>Creates a log without a ledger, for a codec that reads one.</summary>
     /// <exception cref="ArgumentException">The id is empty, or the count is less than the number of ids.</exception>
     public OperationLog(string id, long count, IReadOnlyList<string> latest)
     {
@@ -27,13 +25,10 @@ public sealed class OperationLog
     internal OperationLog(LedgerLog ledger)
         : this(ledger.Name, ledger.Count, [.. ledger.Former, .. ledger.Pending.Select(line => line.Id)]) => Ledger = ledger;
 
-    /// <summary>
-    /// Drawn at random by the first operation, so that a key that was created again has another. With a ledger: the
-    /// bucket and the key of its lines.
-    /// </summary>
+    /// <summary>The bucket of the lines, a slash, and the key of their collection. Without a ledger: a random text.</summary>
     public string Id { get; }
 
-    /// <summary>The number of all operations so far, including the forgotten ones.</summary>
+    /// <summary>The number of all operations so far.</summary>
     public long Count { get; }
 
     /// <summary>The ids of the latest operations, oldest first.</summary>
@@ -51,17 +46,4 @@ public sealed class OperationLog
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Id, Count);
-
-    internal bool Has(string operationId) => Latest.Contains(operationId, StringComparer.Ordinal);
-
-    /// <param name="since">An earlier log of the key. Null: it had none.</param>
-    /// <returns>Null: this log has the id of each of its operations since then.</returns>
-    internal string? WhyForgotten(OperationLog? since) => WhyForgotten(passed: since?.Id == Id ? Count - since.Count : Count);
-
-    /// <returns>Null: this log has the ids of so many last operations.</returns>
-    internal string? WhyForgotten(long passed) =>
-        passed > Latest.Count ? $"{passed} operations have passed since, and the log remembers only {Latest.Count}" : null;
-
-    internal OperationLog With(string operationId, int remembers) =>
-        new(Id, Count + 1, [.. Latest.TakeLast(remembers - 1), operationId]);
 }

@@ -24,7 +24,6 @@ public static class FailureCodes
     public const string Stale = "stale";
     public const string QuorumNotMet = "quorum-not-met";
     public const string NotReplicated = "not-replicated";
-    public const string OutcomeUnknown = "outcome-unknown";
     public const string OperationMismatch = "operation-mismatch";
     public const string Timeout = "timeout";
     public const string Unavailable = "unavailable";

@@ -20,6 +20,7 @@ public sealed class LedgerUsers(Tally tally, int wallets, TimeSpan retryFor, int
     private readonly Lock _gate = new();
     private readonly Random _random = new(seed);
     private readonly List<Request> _requests = [];
+    private readonly Dictionary<string, int> _lastNumbers = [];
     private readonly List<Violation> _found = [];
     private int _booked;
 
@@ -52,7 +53,7 @@ public sealed class LedgerUsers(Tally tally, int wallets, TimeSpan retryFor, int
         {
             var (user, draw) = ($"u{_random.Next(wallets)}", _random.Next(100));
             // An audit reads the whole ledger, so a long run makes fewer.
-            if (_random.Next(8 + (_requests.Count / 20)) == 0) call = () => DynamoResult.OfAsync(AuditAsync(client, user));
+            if (_random.Next(8 + (_requests.Count / 20)) == 0) call = () => TryAuditAsync(client, user);
             else if (closes && draw >= 97) call = () => CloseAsync(client, user);
             else if (draw >= 40 || _requests.Count == 0) call = Booking(client, NewRequest(user));
             else call = Booking(client, EarlierRequest(among: draw < 30 ? 3 : int.MaxValue));
@@ -69,8 +70,8 @@ public sealed class LedgerUsers(Tally tally, int wallets, TimeSpan retryFor, int
         }
         foreach (var (user, requests) in _requests.GroupBy(request => request.User).Select(group => (group.Key, group)))
         {
-            var lines = await AuditAsync(client, user);
-            var wallet = (await WalletsOf(client).GetAsync(user)).Value;
+            var lines = await TryAuditAsync(client, user) ?? [];
+            var wallet = await WalletOfAsync(client, user);
             var booked = requests.Where(request => request.Line is not null).ToArray();
             var told = (Cents: booked.Sum(request => request.Cents), Operations: (long)booked.Length);
             var listed = (Cents: lines.Values.Sum(line => line.Cents), Operations: (long)lines.Count);
@@ -81,14 +82,26 @@ public sealed class LedgerUsers(Tally tally, int wallets, TimeSpan retryFor, int
         return _found;
     }
 
-    private static DynamoBucket<Wallet> WalletsOf(IDynamoClient client) => client.Bucket(Bucket, DynamoCodec.Document<Wallet>());
+    // A key, its item, and a key that reads like that item. Each has the same ids, so they must not share lines.
+    private static DynamoLedger<Wallet, Line> LedgerOf(IDynamoClient client, string user)
+    {
+        var documents = client.Bucket(Bucket, DynamoCodec.Document<Wallet>());
+        var lines = client.Bucket(Lines, DynamoCodec.Document<Line>());
+        return user == "u1"
+            ? documents.Collection("u0").Ledger("u1", lines, w => w.Log, (w, log) => w with { Log = log })
+            : documents.Ledger(user == "u2" ? "u0/u1" : user, lines, w => w.Log, (w, log) => w with { Log = log });
+    }
 
-    private static DynamoLedger<Wallet, Line> LedgerOf(IDynamoClient client, string user) => WalletsOf(client).Ledger(
-        user, client.Bucket(Lines, DynamoCodec.Document<Line>()).Collection(user), w => w.Log, (w, log) => w with { Log = log });
+    private static async Task<Wallet?> WalletOfAsync(IDynamoClient client, string user)
+    {
+        var ledger = LedgerOf(client, user);
+        return (await ledger.Documents.GetAsync(ledger.Key)).Value;
+    }
 
     private Request NewRequest(string user)
     {
-        _requests.Add(new(user, $"booking-{_requests.Count}", cents: _random.Next(-40, 60)));
+        var number = _lastNumbers[user] = _lastNumbers.GetValueOrDefault(user) + 1;
+        _requests.Add(new(user, $"booking-{number}", cents: _random.Next(-40, 60)));
         return _requests[^1];
     }
 
@@ -127,29 +140,40 @@ public sealed class LedgerUsers(Tally tally, int wallets, TimeSpan retryFor, int
         }
     }
 
-    private static async Task CloseAsync(IDynamoClient client, string user)
+    private async Task CloseAsync(IDynamoClient client, string user)
     {
         try
         {
             await LedgerOf(client, user).CloseAsync(_ => true, new Wallet(0), TimeSpan.Zero);
         }
-        catch (DynamoException e) when (e.IsTransient)
+        catch (DynamoException e)
         {
             // The check accepts a wallet that is open or closed.
+            if (!e.IsTransient) Report($"the closing of {user} has failed for good: {e.Message}");
         }
+    }
+
+    /// <returns>Null: the read has failed.</returns>
+    private async Task<Dictionary<string, Line>?> TryAuditAsync(IDynamoClient client, string user)
+    {
+        var (lines, error) = await DynamoResult.OfAsync(AuditAsync(client, user));
+        if (error is DynamoBadRequestException) Report($"the ledger of {user} cannot be read: {error.Message}");
+        return lines;
     }
 
     private async Task<Dictionary<string, Line>> AuditAsync(IDynamoClient client, string user)
     {
         Request[] booked;
         lock (_gate) booked = [.. _requests.Where(request => request.User == user && request.Line is not null)];
-        var count = (await WalletsOf(client).GetAsync(user)).Value?.Log?.Count ?? 0;
+        var count = (await WalletOfAsync(client, user))?.Log?.Count ?? 0;
         Dictionary<string, Line> lines = [];
         await foreach (var line in LedgerOf(client, user).ReadAsync())
         {
             if (!lines.TryAdd(line.Id, line.Value)) Report($"the ledger of {user} shows {line.Id} twice");
         }
         if (lines.Count < count) Report($"the ledger of {user} has {lines.Count} lines after {count} operations");
+        var countAfter = (await WalletOfAsync(client, user))?.Log?.Count ?? 0;
+        if (lines.Count > countAfter) Report($"the ledger of {user} has {lines.Count} lines of only {countAfter} operations");
         foreach (var request in booked.Where(request => lines.GetValueOrDefault(request.Id) != request.Line))
             Report($"the ledger of {user} lacks the line of {request.Id}");
         return lines;

@@ -4,7 +4,7 @@ using Dynamo.Client.Typed;
 
 namespace Dynamo.Tests.Checker;
 
-/// <summary>Callers that book debits on a few wallets, with an operation log and no ledger.</summary>
+/// <summary>Callers that book debits on a few wallets, and wait out each failure in one call.</summary>
 /// <param name="clients">The callers share them.</param>
 /// <param name="pause">Waits in the run's own time, virtual or real.</param>
 public sealed class WalletUsers(IReadOnlyList<IDynamoClient> clients, Func<TimeSpan, Task> pause)
@@ -17,9 +17,6 @@ public sealed class WalletUsers(IReadOnlyList<IDynamoClient> clients, Func<TimeS
     private const long Credit = 1_000_000;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan LongestOutage = TimeSpan.FromMinutes(2);
-
-    private static readonly OperationLogMember<Wallet> Log =
-        new(wallet => wallet.Log, (wallet, log) => wallet with { Log = log }, remembers: 1000);
 
     private readonly ConcurrentDictionary<(string User, string Id), long> _booked = [];
     private readonly ConcurrentQueue<Violation> _found = [];
@@ -71,9 +68,11 @@ public sealed class WalletUsers(IReadOnlyList<IDynamoClient> clients, Func<TimeS
 
     private async Task BookAsync(IDynamoClient client, string user, string id, long cents)
     {
-        var update = await DynamoResult.OfAsync(WalletsOf(client).UpdateOnceAsync(
-            user, id, Log, wallet => (wallet?.Cents ?? 0) + cents >= 0,
-            wallet => new Wallet((wallet?.Cents ?? 0) + cents), LongestOutage));
+        var lines = client.Bucket(LedgerUsers.Lines, DynamoCodec.Document<long>());
+        var ledger = WalletsOf(client).Ledger(user, lines, wallet => wallet.Log, (wallet, log) => wallet with { Log = log });
+        var update = await DynamoResult.OfAsync(ledger.UpdateOnceAsync(
+            id, wallet => (wallet?.Cents ?? 0) + cents >= 0, wallet => (new Wallet((wallet?.Cents ?? 0) + cents), cents),
+            line => line == cents, LongestOutage));
         if (!update.IsDone) Report($"{id} of {user} has failed: {update.Error.Message}");
         if (update.Value is not { Status: not OperationStatus.Refused and var status }) return;
         if (status == OperationStatus.AlreadyApplied) Interlocked.Increment(ref _recognised);

@@ -105,11 +105,11 @@ public sealed class CombinedUpdateTests(OneNode node) : IClassFixture<OneNode>, 
     [Fact]
     public async Task An_id_is_recognised_although_an_earlier_operation_of_the_put_takes_it_out_of_the_log()
     {
-        var lines = node.Client.Bucket("lines", DynamoCodec.Text).Collection(_key);
+        var lines = node.Client.Bucket("lines", DynamoCodec.Text);
         var ledger = node.Client.Bucket(Bucket, DynamoCodec.Document<Wallet>()).Ledger(_key, lines, w => w.Log, (_, log) => new(log));
         await BookAsync("a");
         // As if its process had died before it wrote the line.
-        await lines.RemoveAsync("a");
+        Assert.True(await lines.Collection($"{Bucket}/{_key}").RemoveAsync("a"));
 
         var statuses = await Task.WhenAll(Together(() => new[] { BookAsync("b"), BookAsync("a"), BookAsync("b") }));
 
@@ -120,25 +120,20 @@ public sealed class CombinedUpdateTests(OneNode node) : IClassFixture<OneNode>, 
     }
 
     [Fact]
-    public async Task A_lost_race_makes_no_outcome_unknown_although_more_operations_share_the_put_than_the_log_remembers()
+    public async Task Operations_with_two_types_of_line_share_a_put()
     {
-        await using var rival = await node.Cluster.ConnectAsync();
-        var log = new OperationLogMember<Wallet>(w => w.Log, (_, next) => new(next), remembers: 3);
-        var isFirstTry = true;
+        var wallets = node.Client.Bucket(Bucket, DynamoCodec.Document<Wallet>());
+        Func<Wallet, OperationLog?> getLog = wallet => wallet.Log;
+        Func<Wallet, OperationLog, Wallet> setLog = (_, log) => new(log);
 
-        var outcomes = await Task.WhenAll(Together(() => Enumerable.Range(0, 8).Select(i => BookAsync(node.Client, $"{i}")).ToArray()));
+        var statuses = await Task.WhenAll(Together(() => new[] { BookAsync("a", 1L), BookAsync("b", "text"), BookAsync("c", 2L) }));
 
-        Assert.All(outcomes, outcome => Assert.Equal(OperationStatus.Applied, outcome.Status));
+        Assert.All(statuses, status => Assert.Equal(OperationStatus.Applied, status));
 
-        Task<OperationOutcome<Wallet>> BookAsync(DynamoClient client, string id) => client.Bucket(Bucket, DynamoCodec.Document<Wallet>())
-            .UpdateOnceAsync(_key, id, log, _ => LoseRace(), _ => new(null), settings: Patient);
-
-        bool LoseRace()
+        async Task<OperationStatus> BookAsync<TLine>(string id, TLine line)
         {
-            if (!isFirstTry) return true;
-            isFirstTry = false;
-            BlockingCalls.Run(() => BookAsync(rival, "rival"));
-            return true;
+            var ledger = wallets.Ledger(_key, node.Client.Bucket("lines", DynamoCodec.Document<TLine>()), getLog, setLog);
+            return (await ledger.UpdateOnceAsync(id, _ => true, _ => (new(null), line), _ => true)).Status;
         }
     }
 

@@ -162,7 +162,7 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
         var bucket = node.Client.Bucket("nulls", DynamoCodec.Text);
         object[] targets =
             [node.Client, bucket, bucket.Collection("k"), bucket.DeclaredIndex("city"),
-                node.Client.DeclaredIndex("nulls", "city"), bucket.Ledger("k", bucket.Collection("k"), _ => null, (text, _) => text)];
+                node.Client.DeclaredIndex("nulls", "city"), bucket.Ledger("k", bucket, _ => null, (text, _) => text)];
         var nullability = new NullabilityInfoContext();
         var calls = (
             from target in targets
@@ -205,8 +205,7 @@ public sealed class InterfaceTests(OneNode node) : IClassFixture<OneNode>
             parameter.Name == "token" ? "" : "nulls",
             new DynamoKey("k"), (DynamoSortKey)"s", new DynamoQuery("k"), Oslo,
             (Func<string?, string>)(_ => "v"), (Func<string?, bool>)(_ => true),
-            new OperationLogMember<string>(_ => null, (text, _) => text, remembers: 1),
-            node.Client.Bucket("nulls", DynamoCodec.Text).Collection("k"), (Func<string?, (string, string)>)(_ => ("v", "v")),
+            node.Client.Bucket("nulls", DynamoCodec.Text), (Func<string?, (string, string)>)(_ => ("v", "v")),
             (Func<string, OperationLog?>)(_ => null), (Func<string, OperationLog, string>)((text, _) => text),
         ];
         return Array.Find(samples, parameter.ParameterType.IsInstanceOfType);

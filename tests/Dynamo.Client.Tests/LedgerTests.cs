@@ -1,6 +1,8 @@
 using System.Reflection;
 using System.Text;
+using System.Text.Json.Serialization;
 using Dynamo.Client.Typed;
+using Dynamo.Cluster.Tests;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
 
@@ -10,7 +12,6 @@ namespace Dynamo.Client.Tests;
 public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
-    private static readonly OperationLogMember<Wallet> PlainLog = new(w => w.Log, (w, log) => w with { Log = log }, remembers: 100);
 
     private readonly OneNode _node;
     private readonly string _key = $"{Guid.NewGuid()}";
@@ -26,9 +27,11 @@ public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
 
     private DynamoBucket<Wallet> Wallets => _client.Bucket("wallets", DynamoCodec.Document<Wallet>());
 
-    private DynamoCollection<long> Lines => _client.Bucket("lines", DynamoCodec.Document<long>()).Collection(_key);
+    private DynamoBucket<long> LinesBucket => _client.Bucket("lines", DynamoCodec.Document<long>());
 
-    private DynamoLedger<Wallet, long> Ledger => LedgerIn(Lines);
+    private DynamoCollection<long> Lines => LinesBucket.Collection($"wallets/{_key}");
+
+    private DynamoLedger<Wallet, long> Ledger => LedgerIn(LinesBucket);
 
     public async Task InitializeAsync()
     {
@@ -49,7 +52,8 @@ public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
         Assert.Equal((OperationStatus.AlreadyApplied, 10, 3), (again.Status, again.Line, again.Current.Value!.Cents));
         Assert.Equal(OperationStatus.Refused, await BookAsync("c", -4));
         Assert.Equal(
-            $$$"""{"cents":3,"log":{"ledger":"lines/{{{_key}}}","count":2,"pending":[{"id":"b","line":"LTc="}]}}""", await JsonAsync());
+            $$$"""{"cents":3,"log":{"ledger":"lines/wallets/{{{_key}}}","count":2,"pending":[{"id":"b","line":"LTc="}]}}""",
+            await JsonAsync());
         Assert.Equal((1, null), await Lines.GetAsync("b") is var line ? (line.Siblings, line.Ttl) : default);
     }
 
@@ -157,11 +161,9 @@ public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
     [Fact]
     public async Task The_ids_of_a_log_without_a_ledger_stay_until_their_lines_exist()
     {
-        for (var i = 0; i < 12; i++)
-        {
-            await Wallets.UpdateOnceAsync(_key, $"old-{i}", PlainLog, _ => true, w => new Wallet((w?.Cents ?? 0) + 1));
-            if (i != 3) await Lines.OverwriteAsync($"old-{i}", 1);
-        }
+        string[] ids = [.. Enumerable.Range(0, 12).Select(i => $"old-{i}")];
+        await Wallets.OverwriteAsync(_key, new Wallet(12, new OperationLog("5c1f0e9a7b3d2c48", ids.Length, ids)));
+        foreach (var id in ids.Except(["old-3"])) await Lines.OverwriteAsync(id, 1);
 
         await BookAsync("a", 1);
         await BookAsync("b", 1);
@@ -174,21 +176,151 @@ public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_call_without_the_ledger_or_with_another_is_refused_and_so_is_a_document_that_expires()
+    public async Task Lines_in_another_bucket_are_refused_and_so_is_a_document_that_expires()
     {
         await BookAsync("a", 1);
         await BookAsync("b", 1);
-        var other = LedgerIn(_client.Bucket("lines", DynamoCodec.Document<long>()).Collection("other"));
+        var other = LedgerIn(_client.Bucket("line", DynamoCodec.Document<long>()));
 
-        await RefusedAsync($"has its ledger in lines/{_key}", Wallets.UpdateOnceAsync(_key, "a", PlainLog, _ => true, w => w!));
-        await RefusedAsync($"has its ledger in lines/{_key}", other.UpdateOnceAsync("a", _ => true, w => (w!, 1), _ => true));
-        var sharing = Wallets.Ledger($"{_key}-twin", Lines, w => w.Log, (w, log) => w with { Log = log });
-        await RefusedAsync("a collection of its own", sharing.UpdateOnceAsync("c", _ => true, _ => (new Wallet(1), 1), _ => true));
+        await RefusedAsync($"has its ledger in lines/wallets/{_key}", other.UpdateOnceAsync("a", _ => true, w => (w!, 1), _ => true));
+        await RefusedAsync($"has its ledger in lines/wallets/{_key}", other.ReadAsync().AnyAsync().AsTask());
         await Wallets.UpdateAsync(_key, wallet => wallet!, new(Ttl: TimeSpan.FromHours(1)));
         await RefusedAsync("expires", BookAsync("c", 1));
+    }
 
-        static async Task RefusedAsync(string reason, Task call) =>
-            Assert.Contains(reason, (await Assert.ThrowsAsync<DynamoBadRequestException>(() => call)).Message, StringComparison.Ordinal);
+    [Fact]
+    public async Task Documents_with_similar_names_have_their_own_lines()
+    {
+        await _node.Admin.SetLinearizableAsync(_node.Address, "points", isLinearizable: true, Limit);
+        DynamoLedger<Wallet, long>[] ledgers =
+        [
+            Ledger,
+            _client.Bucket("points", DynamoCodec.Document<Wallet>()).Ledger(_key, LinesBucket, GetLog, SetLog),
+            Wallets.Ledger($"{_key}/eur", LinesBucket, GetLog, SetLog),
+            Wallets.Collection(_key).Ledger("eur", LinesBucket, GetLog, SetLog),
+        ];
+
+        foreach (var ledger in ledgers)
+        {
+            var debit = await ledger.UpdateOnceAsync("order-7", _ => true, _ => (new Wallet(-250), -250), _ => true);
+            Assert.Equal((OperationStatus.Applied, -250), (debit.Status, debit.Current.Value!.Cents));
+        }
+    }
+
+    [Theory]
+    [InlineData("wallets", "u17", null, "lines/wallets/u17")]
+    [InlineData("wallets", "ö:1", "657572", "lines/wallets/ö:1/eur")]
+    [InlineData("a/b", "c/%2F", null, "lines/a%2Fb/c%2F%252F")]
+    [InlineData("wallets", "u17", "41FF", "lines/wallets/u17/%41%FF")]
+    public void A_new_ledger_is_named_after_its_document(string bucket, string key, string? sortInHex, string name)
+    {
+        var document = new DynamoKey(key, bucket);
+        if (sortInHex is not null) document = document with { Sort = new DynamoSortKey(Convert.FromHexString(sortInHex)) };
+
+        Assert.Equal(name, LedgerName.Of("lines", document));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_document_that_has_lost_its_log_is_refused_until_its_lines_are_erased(bool isDeleted)
+    {
+        await BookAsync("bonus", 500);
+        if (isDeleted) await Wallets.RemoveAsync(_key);
+        else await Wallets.OverwriteAsync(_key, new Wallet(0));
+
+        await RefusedAsync("has no operation log", BookAsync("bonus", 500));
+        await RefusedAsync("has no operation log", IdsAsync());
+        await RefusedAsync("has no operation log", Ledger.CloseAsync(_ => true, new Wallet(0)));
+
+        await Lines.DeleteItemsAsync();
+        Assert.Equal(OperationStatus.Applied, await BookAsync("bonus", 500));
+    }
+
+    [Fact]
+    public async Task Only_a_new_ledger_refuses_a_linearizable_bucket_for_its_lines()
+    {
+        await Waiting.UntilAsync(() => Task.FromResult(_node.Client.IsLinearizable("wallets")), Limit);
+        var ledger = LedgerIn(_node.Client.Bucket("wallets", DynamoCodec.Document<long>()));
+
+        await RefusedAsync("which is linearizable", CreditAsync());
+
+        Assert.False((await Wallets.GetAsync(_key)).IsFound);
+        await Wallets.OverwriteAsync(_key, new Wallet(0, new OperationLog(new LedgerLog($"wallets/{_key}", 0, [], [], false))));
+        Assert.Equal(OperationStatus.Applied, (await CreditAsync()).Status);
+        Assert.True((await _node.Client.GetAsync(new DynamoKey(_key, "wallets") { Sort = "a" })).IsFound);
+
+        Task<LedgerOutcome<Wallet, long>> CreditAsync() => ledger.UpdateOnceAsync("a", _ => true, _ => (new Wallet(1), 1), _ => true);
+    }
+
+    [Fact]
+    public async Task The_condition_is_tested_again_once_another_write_has_ruled_the_lost_put_out()
+    {
+        await BookAsync("credit", 10);
+        Faults.LoseNextPut(isStored: false, () => BookAsync("rival", -8));
+
+        Assert.Equal(OperationStatus.Refused, await BookAsync("debit", -7));
+    }
+
+    [Fact]
+    public async Task A_failure_without_effect_does_not_hide_an_earlier_doubt()
+    {
+        Faults.Puts.Enqueue(_ => throw new DynamoOverloadedException("busy"));
+        Faults.LoseNextPut(isStored: false, () => Task.CompletedTask);
+        Faults.Puts.Enqueue(_ => throw new DynamoBadRequestException("forbidden"));
+
+        var unknown = await Assert.ThrowsAsync<DynamoUnavailableException>(() => BookAsync("a", 5));
+
+        Assert.True(unknown.MayHaveTakenEffect);
+        Assert.EndsWith("is unknown. The last request failed: forbidden", unknown.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task No_try_follows_a_lost_race_once_the_time_is_over()
+    {
+        Faults.Puts.Enqueue(_ => throw new DynamoConditionException("the key has changed", default));
+
+        var error = await Assert.ThrowsAsync<DynamoOverloadedException>(
+            () => Ledger.UpdateOnceAsync("a", _ => true, _ => (new Wallet(5), 5), _ => true, retryFor: TimeSpan.Zero));
+
+        Assert.False(error.MayHaveTakenEffect);
+        Assert.False((await Wallets.GetAsync(_key)).IsFound);
+    }
+
+    [Fact]
+    public async Task An_ordinary_bucket_and_a_log_that_would_not_be_stored_are_refused()
+    {
+        var ordinary = _client.Bucket("ordinary", DynamoCodec.Document<Wallet>()).Ledger(_key, LinesBucket, GetLog, SetLog);
+        var forgetful = _client.Bucket("wallets", DynamoCodec.Document<Forgetful>())
+            .Ledger(_key, LinesBucket, f => f.Log, (f, log) => f with { Log = log });
+
+        var error = await Assert.ThrowsAsync<DynamoBadRequestException>(
+            () => ordinary.UpdateOnceAsync("a", _ => true, _ => (new Wallet(1), 1), _ => true));
+        await Assert.ThrowsAsync<NotSupportedException>(
+            () => forgetful.UpdateOnceAsync("a", _ => true, _ => (new Forgetful(1), 1), _ => true));
+
+        Assert.Equal(FailureCodes.NotLinearizable, error.Code);
+        Assert.False((await Wallets.GetAsync(_key)).IsFound);
+    }
+
+    // As the upgrade step to 0.16.0 shows it.
+    [Fact]
+    public async Task A_document_that_expires_can_keep_its_ids_in_a_member_beside_its_old_log()
+    {
+        var quotas = _client.Bucket("wallets", DynamoCodec.Document<Quota>()).RequireLinearizable();
+        await quotas.PutIfAbsentAsync(_key, new Quota(1, Log: new("5c1f0e9a7b3d2c48", 1, ["old"])), new(Ttl: TimeSpan.FromHours(1)));
+
+        Assert.Equal((false, true, false), (await UseAsync("old"), await UseAsync("new"), await UseAsync("new")));
+
+        var stored = await quotas.GetAsync(_key);
+        Assert.Equal(2, stored.Value!.Used);
+        Assert.InRange(stored.Ttl!.Value, TimeSpan.FromMinutes(50), TimeSpan.FromMinutes(61));
+
+        async Task<bool> UseAsync(string id) => (await quotas.UpdateIfAsync(
+            _key,
+            quota => quota?.Ids?.Contains(id) != true && quota?.Log?.Latest.Contains(id) != true,
+            quota => new Quota((quota?.Used ?? 0) + 1, [.. quota?.Ids ?? [], id], quota?.Log),
+            new(Ttl: TimeSpan.FromDays(1)), keepsTtl: true)).IsWritten;
     }
 
     [Fact]
@@ -202,8 +334,14 @@ public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
         Assert.Null((await Wallets.GetAsync(_key)).Ttl);
     }
 
-    private DynamoLedger<Wallet, long> LedgerIn(DynamoCollection<long> lines) =>
-        Wallets.Ledger(_key, lines, w => w.Log, (w, log) => w with { Log = log });
+    private static OperationLog? GetLog(Wallet wallet) => wallet.Log;
+
+    private static Wallet SetLog(Wallet wallet, OperationLog log) => wallet with { Log = log };
+
+    private static async Task RefusedAsync(string reason, Task call) =>
+        Assert.Contains(reason, (await Assert.ThrowsAsync<DynamoBadRequestException>(() => call)).Message, StringComparison.Ordinal);
+
+    private DynamoLedger<Wallet, long> LedgerIn(DynamoBucket<long> lines) => Wallets.Ledger(_key, lines, GetLog, SetLog);
 
     private async Task<OperationStatus> BookAsync(string id, long cents) => (await Ledger.UpdateOnceAsync(
         id, w => (w?.Cents ?? 0) + cents >= 0, w => (new Wallet((w?.Cents ?? 0) + cents), cents), line => line == cents)).Status;
@@ -214,4 +352,12 @@ public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
     private async Task<string> JsonAsync() => Encoding.UTF8.GetString((await _node.Client.GetAsync(new(_key, "wallets"))).Values[0].Span);
 
     private sealed record Wallet(long Cents, OperationLog? Log = null);
+
+    private sealed record Quota(int Used, string[]? Ids = null, OperationLog? Log = null);
+
+    private sealed record Forgetful(long Cents)
+    {
+        [JsonIgnore]
+        public OperationLog? Log { get; init; }
+    }
 }

@@ -31,7 +31,6 @@ public sealed class TransientErrorTests
             new DynamoUpdateException(""),
             new DynamoStaleException("key", TimeSpan.Zero),
             new DynamoReplicationException("", receipt: null!, missing: []),
-            new DynamoOutcomeUnknownException(""),
         ];
 
         Assert.All(errors, error => Assert.False(error.IsTransient));

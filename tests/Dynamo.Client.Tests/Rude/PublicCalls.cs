@@ -15,8 +15,6 @@ internal static class PublicCalls
         ["DynamoAdmin"] = "It reads and writes no key for its caller.",
         ["DynamoSchema"] = "It sets up buckets.",
         ["DynamoIndex`1"] = "A function index is a background job. It writes through the drawn calls.",
-        ["DynamoBucket`1.UpdateOnceAsync"] = "It needs a document with a log. It makes the requests of UpdateIfAsync.",
-        ["DynamoCollection`1.UpdateOnceAsync"] = "It calls that of the bucket.",
         ["DynamoLedger`2"] = "It needs a document with a log. It makes the requests of UpdateIfAsync, gets, puts and queries.",
         ["DynamoLeases"] = "A lease is a background job. It writes through the drawn calls.",
         ["DynamoLease"] = "As DynamoLeases.",

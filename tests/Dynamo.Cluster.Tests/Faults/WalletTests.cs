@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace Dynamo.Cluster.Tests.Faults;
 
-/// <summary>Repeatable updates with and without a ledger, on real processes.</summary>
+/// <summary>Repeatable updates on real processes.</summary>
 [Collection(Crowd.Clusters)]
 public sealed class WalletTests(ITestOutputHelper output)
 {

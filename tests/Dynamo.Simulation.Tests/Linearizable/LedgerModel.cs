@@ -18,6 +18,7 @@ public enum LedgerMutation
     PendingLinesUnread,
     LinesExpire,
     ClosingDeletes,
+    CollectionsShared,
 }
 
 /// <summary>
@@ -44,7 +45,7 @@ public class LedgerModel : DispatchProxy
         var model = (LedgerModel)client;
         (model._random, model._mutation) = (new(seed), mutation);
         // A retry would pause in real time. The users repeat the ids instead.
-        var users = new LedgerUsers(new(), wallets: 1, retryFor: TimeSpan.Zero, seed);
+        var users = new LedgerUsers(new(), wallets: seed % 4 == 0 ? 3 : 1, retryFor: TimeSpan.Zero, seed);
         List<Task> calls = [];
         while (calls.Count < Calls || model._steps.Count > 0)
         {
@@ -60,20 +61,24 @@ public class LedgerModel : DispatchProxy
 
     protected override object Invoke(MethodInfo? targetMethod, object?[]? args) => (targetMethod!.Name, args) switch
     {
-        (nameof(IDynamoClient.GetAsync), [DynamoKey { Sort: null } key, var settings, _]) =>
+        (nameof(IDynamoClient.GetAsync), [DynamoKey { Bucket: LedgerUsers.Bucket } key, var settings, _]) =>
             GetDocumentAsync(key, (RequestSettings?)settings),
-        (nameof(IDynamoClient.GetAsync), [DynamoKey key, RequestSettings settings, _]) => GetLineAsync(key, settings),
+        (nameof(IDynamoClient.GetAsync), [DynamoKey key, RequestSettings settings, _]) => GetLineAsync(Stored(key), settings),
         (nameof(IDynamoClient.PutAsync), [DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context, RequestSettings settings, _]) =>
-            PutLineAsync(key, value.ToArray(), context, settings),
+            PutLineAsync(Stored(key), value.ToArray(), context, settings),
         (nameof(IDynamoClient.PutIfUnchangedAsync), [DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context, ..]) =>
             PutDocumentAsync(key, value.ToArray(), context),
-        (nameof(IDynamoClient.QueryAsync), [DynamoQuery, RequestSettings settings, _]) => QueryAsync(settings),
+        (nameof(IDynamoClient.QueryAsync), [DynamoQuery query, RequestSettings settings, _]) =>
+            QueryAsync(Stored(query.Collection), settings),
         _ => throw new NotSupportedException(targetMethod.Name),
     };
 
     private static DynamoContext ContextOf(int version) => version == 0 ? DynamoContext.None : new(BitConverter.GetBytes(version));
 
     private static GetResult Got(byte[]? value, int version) => new(value is null ? [] : [value], ContextOf(version), Answered: 1);
+
+    private DynamoKey Stored(DynamoKey line) =>
+        _mutation == LedgerMutation.CollectionsShared ? new("shared", line.Bucket) { Sort = line.Sort } : line;
 
     // The latest steps go first most of the time, so that some calls stand still while others run to their end.
     private void TakeStep()
@@ -155,10 +160,11 @@ public class LedgerModel : DispatchProxy
         return receipt;
     }
 
-    private async IAsyncEnumerable<DynamoItem> QueryAsync(RequestSettings settings)
+    private async IAsyncEnumerable<DynamoItem> QueryAsync(DynamoKey collection, RequestSettings settings)
     {
         await StepAsync();
         var lines = QuorumOf(settings, LedgerMutation.LineReadsWeak).SelectMany(replica => replica).DistinctBy(line => line.Key)
+            .Where(line => line.Key with { Sort = null } == collection)
             .OrderBy(line => line.Key.Sort.ToString(), StringComparer.Ordinal).ToArray();
         await StepAsync();
         foreach (var (key, value) in lines) yield return new(key, Got(value, version: 1));

@@ -15,7 +15,6 @@ namespace Dynamo.Bench.Rivals;
 internal sealed class DynamoFeatures(LoadedSystem system) : IFeatures
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
-    private static readonly OperationLogMember<Wallet> Log = new(w => w.Log, (w, log) => w with { Log = log }, remembers: 1000);
 
     private readonly DynamoClient _client = system.Dynamo;
     private readonly DynamoAdmin _admin = DynamoAdmin.Open();
@@ -28,7 +27,7 @@ internal sealed class DynamoFeatures(LoadedSystem system) : IFeatures
     {
         switch (row)
         {
-            case "hot-update" or "hot-once" or "hot-ledger":
+            case "hot-update" or "hot-ledger":
                 await _admin.SetLinearizableAsync(Contact, "wallets", isLinearizable: true, Limit);
                 return HotKey(row);
             case "overwrite" or "listing":
@@ -83,11 +82,10 @@ internal sealed class DynamoFeatures(LoadedSystem system) : IFeatures
     {
         var wallets = _client.Bucket("wallets", DynamoCodec.Document<Wallet>()).RequireLinearizable();
         var lines = _client.Bucket("lines", DynamoCodec.Document<long>());
-        var ledger = wallets.Ledger(row, lines.Collection(row), w => w.Log, (w, log) => w with { Log = log });
+        var ledger = wallets.Ledger(row, lines, w => w.Log, (w, log) => w with { Log = log });
         return row switch
         {
             "hot-update" => _ => wallets.UpdateAsync(row, Credited),
-            "hot-once" => _ => wallets.UpdateOnceAsync(row, $"order-{NextId():d14}", Log, _ => true, Credited),
             _ => _ => ledger.UpdateOnceAsync($"order-{NextId():d14}", _ => true, wallet => (Credited(wallet), 1), line => line == 1),
         };
 

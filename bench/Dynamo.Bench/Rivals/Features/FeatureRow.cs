@@ -12,7 +12,6 @@ internal sealed record FeatureRow(string Id, string Title, int InFlight)
     public static IReadOnlyList<FeatureRow> All { get; } =
     [
         new("hot-update", "Updates of one linearizable key", 16),
-        new("hot-once", "The same by `UpdateOnceAsync`", 16),
         new("hot-ledger", "The same with a ledger", 16),
         new("overwrite", "Overwrites", 64),
         new("counter", "Increments", 64),

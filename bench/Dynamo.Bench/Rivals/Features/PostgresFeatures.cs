@@ -40,7 +40,7 @@ internal sealed class PostgresFeatures(PostgresClient client) : IFeatures
         return row switch
         {
             "hot-update" => _ => client.WriteAsync("update wallets set cents = cents + 1"),
-            "hot-once" or "hot-ledger" => _ => client.WriteAsync(Once, Number(Interlocked.Increment(ref _lastId))),
+            "hot-ledger" => _ => client.WriteAsync(Once, Number(Interlocked.Increment(ref _lastId))),
             "overwrite" => key => client.WriteAsync("update plain set v = repeat('y', 100) where k = $1", Number(key)),
             "counter" => key => client.WriteAsync("update plain set n = n + 1 where k = $1", Number(key)),
             "set-get" => key => client.ReadAllAsync("select m from sets where k = $1", Number(key % Sets)),
