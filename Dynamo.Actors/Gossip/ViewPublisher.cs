@@ -31,7 +31,7 @@ internal sealed class ViewPublisher(
         _access.SetCurrent(isInTouch && own.Id is not null);
     }
 
-    /// <summary>Tells the listeners if the node has begun or ceased to serve, or hides other members than before.</summary>
+    /// <summary>Tells the listeners if the node has begun or ceased to serve, or hides other addresses than before.</summary>
     public void PublishServiceChange(bool wasServing)
     {
         var hidesOthers = addresses.Update(own.View);

@@ -6,8 +6,9 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Gossip;
 
 /// <summary>
-/// A member's saved address may lead to another cluster: to the original of a copy, or to a stranger that has taken it over. So a
-/// node hides a member from its clients and its own actors while its address is in doubt (docs/decisions/admission.md).
+/// A member's saved address may lead to another cluster: to the original of a copy, or to a stranger that has taken it over. While a
+/// member's address is in doubt, a node hides that address from its clients and its own actors, and shows the member as down
+/// (docs/decisions/admission.md).
 /// </summary>
 /// <param name="isAdmitted">Whether the node has admitted the gossip from an address.</param>
 /// <param name="isOfOtherCluster">Whether a node of another cluster responds at an address.</param>
@@ -21,7 +22,7 @@ internal sealed class SavedAddresses(Func<NodeAddress, bool> isAdmitted, Func<No
     /// <summary>The cluster as the node's store knew it at the start. A copy's has the original's addresses.</summary>
     public ClusterState Saved { get; init; } = ClusterState.Empty;
 
-    /// <returns>True: other members are hidden than at the last call.</returns>
+    /// <returns>True: the addresses of other members are hidden than at the last call.</returns>
     public bool Update(ClusterView view)
     {
         var former = _hidden;
@@ -36,13 +37,15 @@ internal sealed class SavedAddresses(Func<NodeAddress, bool> isAdmitted, Func<No
         return unanswered.Length == 0 ? [] : unanswered.Union(seeds).Where(address => address != self);
     }
 
-    /// <summary>The view in which the hidden members look like founders that have not started, and its hash.</summary>
+    /// <summary>The view in which those members are down and have no port, and its hash.</summary>
     public (ClusterView View, ulong Hash) Shown(ClusterView view, ulong hash)
     {
         var hidden = Hidden(view);
         if (hidden.IsEmpty) return (view, hash);
-        var state = view.State with { Members = view.State.Members.RemoveRange(hidden) };
-        return (view with { State = state, Unreachable = view.Unreachable.Except(hidden) }, hash + (ulong)hidden.Length);
+        var members = view.State.Members;
+        foreach (var node in hidden) members = members.SetItem(node, members[node].WithHiddenAddress());
+        var shown = view with { State = view.State with { Members = members }, Unreachable = view.Unreachable.Union(hidden) };
+        return (shown, hash + (ulong)hidden.Length);
     }
 
     private ImmutableArray<NodeId> Hidden(ClusterView view)

@@ -32,7 +32,7 @@ internal static class Linking
     private static readonly string[] LocalSettings = ["dynamo.bucket.n", "dynamo.bucket.r", "dynamo.bucket.w", DefaultAccessKey];
 
     public static ImmutableArray<NodeAddress> ContactsOf(ClusterState state) =>
-        [.. state.Present.Where(m => m.Status == MemberStatus.Up).Select(m => m.Address).Take(MaxContacts)];
+        [.. state.Present.Where(m => m.Status == MemberStatus.Up && !m.HasHiddenAddress).Select(m => m.Address).Take(MaxContacts)];
 
     public static LinkState WithOwnContacts(ClusterState state, string self) =>
         state.Links.IsLinked(self) && state.Links.Datacenters[self] is var own

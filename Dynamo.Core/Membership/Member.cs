@@ -66,7 +66,12 @@ internal sealed record Member(NodeId Id, NodeAddress Address, long Incarnation, 
 
     public bool IsGone => Status is MemberStatus.Left or MemberStatus.Removed;
 
+    public bool HasHiddenAddress => Address.Port == 0;
+
     internal Claimant Claimant => new(Id, Math.Clamp(Weight, Claim.MinWeight, Claim.MaxWeight), Zone);
+
+    /// <summary>Nothing listens on port 0, so a message to this member reaches no process. Such an entry is never gossiped.</summary>
+    public Member WithHiddenAddress() => this with { Address = Address with { Port = 0 } };
 
     /// <summary>This node with an incarnation above the one that others know. It keeps the status they know and overrides the rest.</summary>
     public Member After(Member said) => this with { Incarnation = Math.Max(Incarnation, said.Incarnation) + 1, Status = said.Status };

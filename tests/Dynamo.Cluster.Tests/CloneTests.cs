@@ -34,7 +34,7 @@ public sealed class CloneTests : IDisposable
         await Task.WhenAll(StartCopyAsync(0, staging), StartCopyAsync(1, staging));
         await AwaitAsync($"{Command("--from-copies")} --yes", _copies[0]);
         await AwaitAsync("put by-command v", _copies[0]);
-        Assert.Contains("never seen", (await RunAsync("admin status", _copies[0])).Output, StringComparison.Ordinal);
+        Assert.DoesNotContain(_original[2].Address, (await RunAsync("admin status", _copies[0])).Output, StringComparison.Ordinal);
         Assert.NotEqual(0, (await RunAsync("admin drain n3", _copies[0])).Status);
         await StartCopyAsync(2, staging);
         await AwaitAsync("get early --r 3", _copies[2]);

@@ -18,7 +18,7 @@ public sealed class SavedAddressesTests
     [InlineData(true, false, true, "n1 n2 n4")]
     [InlineData(false, true, true, "n1 n2 n4")]
     [InlineData(false, true, false, "n1 n2 n4")]
-    public void A_node_hides_the_members_whose_addresses_are_in_doubt(
+    public void A_member_whose_address_is_in_doubt_is_down_and_has_no_port(
         bool hasFormerName, bool hasMoved, bool wasRenamed, string shown)
     {
         var state = Given.State(Members).WithRing(8).With(new ClusterHeader(FeatureLevel.V0130));
@@ -29,7 +29,11 @@ public sealed class SavedAddressesTests
             Saved = hasMoved ? Given.State([MovedFrom(Members[0]), .. Members[1..]]) : state,
         };
 
-        Assert.Equal(shown, string.Join(' ', addresses.Shown(view, hash: 0).View.State.Members.Keys));
+        var result = addresses.Shown(view, hash: 0).View;
+        Assert.Equal(view.State.Members.Keys, result.State.Members.Keys);
+        Assert.Equal(shown, string.Join(' ', result.State.Members.Keys.Where(result.IsHealthy)));
+        Assert.All(Members, member => Assert.Equal(
+            result.IsHealthy(member.Id) ? member.Address.Port : 0, result.AddressOf(member.Id)?.Port));
         int[] asked = hasFormerName ? [3, 4, 9] : [];
         Assert.Equal(asked, addresses.ToAsk(view, [new("h", 1), new("h", 9)], Members[0].Address).Select(address => address.Port));
     }
@@ -44,7 +48,7 @@ public sealed class SavedAddressesTests
             Saved = Given.State([.. Members[..3].Select(MovedFrom), Members[3]]),
         };
 
-        Assert.Equal("n1 n2 n3", string.Join(' ', addresses.Shown(view, hash: 0).View.State.Members.Keys));
+        Assert.Equal([Members[3].Id], addresses.Shown(view, hash: 0).View.Unreachable);
     }
 
     private static Member MovedFrom(Member member) => Given.Member(member.Id, new NodeAddress("original", member.Address.Port));
