@@ -37,7 +37,7 @@ internal sealed class Founder(
         _ = store.Opened.SaveWaitingAsync(engine);
         var copy = store.Opened.Copy;
         if (!OtherSeeds.IsEmpty || (copy is null && !settings.Cluster.IsLone && !engine.IsVolatile)) return;
-        if (Plan(new(copy is not null, AcceptsAbsent: false), [], []) is InitStep.Found found) Adopt(found.State);
+        if (Plan(new(copy is not null, AcceptsAbsent: false), []) is InitStep.Found found) Adopt(found.State);
     }
 
     public void RoundBegan()
@@ -113,7 +113,7 @@ internal sealed class Founder(
             return;
         }
         var mismatches = reports.ToLookup(messages.WhyUnlike);
-        var step = Plan(request, [.. mismatches[null].Select(report => report.Candidate)], admin is null ? [] : OtherSeeds);
+        var step = Plan(request, [.. mismatches[null].Select(report => report.Candidate)]);
         switch (step)
         {
             case InitStep.Redirect(var leader): admin?.Tell(new InitRefused($"the node at {leader} must create it", MayPass: true, leader)); break;
@@ -130,9 +130,9 @@ internal sealed class Founder(
         }
     }
 
-    private InitStep Plan(InitRequest request, ImmutableArray<Candidate> others, ImmutableArray<NodeAddress> seeds)
+    private InitStep Plan(InitRequest request, ImmutableArray<Candidate> others)
     {
-        var init = new Init(Self, others, seeds, context.System.Scheduler.Now.ToUnixTimeMilliseconds());
+        var init = new Init(Self, others, OtherSeeds, context.System.Scheduler.Now.ToUnixTimeMilliseconds());
         return request.FromCopies ? init.FromCopies(request.AcceptsAbsent) : init.FromEmpty(settings.Partitions, settings.Bucket.Quorum.N);
     }
 

@@ -80,10 +80,16 @@ internal sealed record Init(Candidate Self, ImmutableArray<Candidate> Others, Im
             ? new($"the store of node {copy.Member.Id} is a copy: pass --from-copies, or start that node empty")
             : null;
 
-    private static InitStep.Refuse? WhyUnlike(Candidate[] founders, ImmutableArray<NodeId> names) =>
-        founders.FirstOrDefault(founder => !founder.Founders.ToHashSet().SetEquals(names)) is { } unlike
-            ? new($"node {unlike.Member.Id} has other dynamo.cluster.founders than [{string.Join(", ", names)}]")
-            : WhyTwice([.. founders.Select(founder => founder.Member)]);
+    private InitStep.Refuse? WhyUnlike(Candidate[] founders, ImmutableArray<NodeId> names)
+    {
+        // A seed that is a founder by its own list could found a second cluster at the same time.
+        var rivals = Waiting.Where(node => Seeds.Contains(node.Member.Address) && node.Founders.Contains(node.Member.Id));
+        if (founders.Concat(rivals).FirstOrDefault(node => !node.Founders.ToHashSet().SetEquals(names)) is not { } unlike)
+            return WhyTwice([.. founders.Select(founder => founder.Member)]);
+        return new(
+            $"node {unlike.Member.Id} has other dynamo.cluster.founders than [{string.Join(", ", names)}]: "
+            + "give all nodes the same list");
+    }
 
     private static InitStep.Refuse? WhyTwice(Member[] members) =>
         members.GroupBy(member => member.Id).FirstOrDefault(named => named.Skip(1).Any()) is { } twice

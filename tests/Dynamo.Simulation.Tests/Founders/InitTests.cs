@@ -138,6 +138,37 @@ public sealed class InitTests
     });
 
     [Fact]
+    public void The_only_founder_in_memory_waits_for_seeds_that_are_out_of_reach() => OwnThread.Run(() =>
+    {
+        using var cluster = new SimCluster(new SimWorld(1), new(Nodes: 1, Spares: 2) { IsVolatile = true });
+        var founder = new FounderOperator(cluster);
+        cluster.AwaitFounding();
+        founder.GrowTo(3);
+        var id = founder.Node.ClusterId;
+
+        founder.LoseDiskAlone();
+        cluster.World.RunFor(TimeSpan.FromSeconds(10));
+        Assert.Null(founder.Node.ClusterId);
+
+        cluster.World.Network.Heal();
+        Assert.True(cluster.World.RunUntil(() => founder.Node.ClusterId == id, Limit));
+    });
+
+    [Fact]
+    public void Seeds_that_each_name_only_themselves_as_founders_found_no_cluster() => Run((cluster, admin) =>
+    {
+        cluster.SwapDisks([.. cluster.Nodes], node => node.Overrides = $"dynamo.cluster.founders = [{node.Id}]");
+        cluster.World.RunFor(TimeSpan.FromSeconds(3));
+
+        Task[] inits = [.. cluster.Nodes.Select(node => admin.InitAsync(node.Address, Timeout))];
+
+        Assert.All(inits, init => Assert.Contains(
+            "has other dynamo.cluster.founders", Assert.Throws<DynamoBadRequestException>(() => cluster.Finish(init)).Message,
+            StringComparison.Ordinal));
+        Assert.All(cluster.Nodes, node => Assert.Null(node.ClusterId));
+    });
+
+    [Fact]
     public void A_node_without_founders_and_seeds_lets_no_other_in_until_it_has_either() => OwnThread.Run(() =>
     {
         using var cluster = new SimCluster(new SimWorld(1), new(Nodes: 1, Spares: 1));
