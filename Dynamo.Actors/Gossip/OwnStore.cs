@@ -25,6 +25,7 @@ internal sealed class OwnStore
 {
     private const string AnswersName = "roll-calls";
     private readonly IGossipNode _node;
+    private readonly DynamoSettings _settings;
     private readonly IStorageEngine _engine;
     private readonly IActorRef _parent;
     private readonly ITimeProvider _time;
@@ -34,10 +35,10 @@ internal sealed class OwnStore
         IGossipNode node, NodeId self, DynamoSettings settings, IStorageEngine engine, IActorContext gossiper)
     {
         (_node, _engine, _parent, _time) = (node, engine, gossiper.Parent, gossiper.System.Scheduler);
+        _settings = settings;
         Opened = OpenedStore.Of(engine, settings);
-        var saved = Opened.Copy is { } copy ? StoreCopy.Brought(copy) : Opened.State;
         var answers = Opened.IsMarked ? null : SavedState.Load(engine, settings, AnswersName, AnswerLog.Read);
-        Lifecycle = StoreLifecycle.Open(self, settings.Cluster.Name, saved, answers ?? AnswerLog.Empty, Facts);
+        Lifecycle = StoreLifecycle.Open(self, settings.Cluster.Name, Opened.State, answers ?? AnswerLog.Empty, Facts);
     }
 
     public OpenedStore Opened { get; }
@@ -87,7 +88,8 @@ internal sealed class OwnStore
     {
         var own = _node.State;
         var merged = GossipExchange.Accept(own, peer, difference);
-        if (!Completeness.IsFormed(own) && Completeness.IsFormed(merged)) merged = merged.Merge(Lifecycle.Saved);
+        if (Opened.Copy is { } copy && !Completeness.IsFormed(own) && Completeness.IsFormed(merged))
+            merged = StoreCopy.Join(copy, merged, Lifecycle.Self, _settings.Cluster.Name, _settings.Bucket);
         return On(new StoreEvent.Merged(own), merged);
     }
 }

@@ -69,7 +69,8 @@ internal static class SavedState
     {
         // A crash may keep only the first writes. Moves cannot be derived from a state that has the new N already, a ring
         // without its roll call looks like a missed call, and a wider scope without its site marks looks complete.
-        var sections = Enumerable.Reverse(SectionCodec.All).Where(section => !section.IsEmpty(state));
+        // An empty section is written too, since the store of a copy may have that of another cluster.
+        var sections = Enumerable.Reverse(SectionCodec.All);
         List<Task> writes = [.. sections.Select(section => Save(section.Name, section.Write)), Save(Name, StateCodec.Write)];
         // The state replaces these rows, so they go last. They are not read first, since a slow disk must not stall gossip.
         writes.Add(engine.SetMetaAsync(StateMigration.ResizesName, StateMigration.NoResizes));

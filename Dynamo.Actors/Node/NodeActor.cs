@@ -23,6 +23,7 @@ using Dynamo.Actors.Telemetry;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Background;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Replicas;
@@ -56,6 +57,7 @@ namespace Dynamo.Actors.Node;
 ///             /indexes      follows the feeds for this node's share of the declared indexes
 ///             /upkeep       compacts the store and reports bucket sizes, for an operator
 ///             /old-records  guards, counts, restores and discards the records that an old store has set aside
+///             /two-winners  counts the linearizable keys that a disk of another cluster has given a second value
 ///             /stop-leases  grants the leases that keep two nodes from stopping at once
 ///             /snapshots    fixes what the store holds, for a backup that reads it
 /// /system/receptionist      the entry point for clients
@@ -88,6 +90,7 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
     private ViewChanged? _last;
     private ClockMeasured _clock = new(0, IsOff: false);
     private ImmutableArray<string> _warnings = [];
+    private TwoWinnersCounted? _twoWinners;
     private string _http = "";
     private RollbackWatch? _rollbacks;
 
@@ -159,6 +162,7 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
             case ManySiblings many:
                 _siblingWarnings.Raise(many.Bucket, StatusWarnings.Of(many), NowMs + StatusWarnings.SiblingsShownMs);
                 break;
+            case TwoWinnersCounted counted: _twoWinners = counted; break;
             case StoreReport report: OnStoreReport(report.Done); break;
             case DamagedRecord damaged: _storeDamage.Note(damaged); break;
             case StoreIsOld old: RenewStore(old.State); break;
@@ -249,6 +253,7 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
         var refill = Start(NodePaths.Refill, CompletenessActor.Props(_settings, _engine, _losses, _rollbacks));
         var oldRecords = Start("old-records", NearStore(OldRecordsActor.Props(_settings, _engine, _losses, _pace)));
         Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace, oldRecords)));
+        var twoWinners = Start("two-winners", NearStore(TwoWinnersActor.Props(_engine, _pace)));
         Start(NodePaths.StopLeases, NearStore(
             StopLeaseActor.Props(_engine, Context.System.Scheduler.Now.ToUnixTimeMilliseconds(), NowMs)));
         var snapshots = Start(NodePaths.Snapshots, NearStore(
@@ -263,7 +268,7 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
         ImmutableArray<IActorRef> listeners =
         [
             Self, .. _coordinators, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff,
-            snapshots, refill, links, feeds, feedKeeper, indexes, oldRecords, _receptionist,
+            snapshots, refill, links, feeds, feedKeeper, indexes, oldRecords, twoWinners, _receptionist,
         ];
         Context.Watch(Context.ActorOf(
             Gossiper.Props(_settings, _self, _engine, random, _traffic, listeners)
@@ -453,6 +458,8 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
             StatusWarnings.OfFounders(_last?.View.State), StatusWarnings.OfZones(_last?.View.State, _settings),
             StatusWarnings.OfPlan(_last?.View), _memoryWarning,
             .. _last is null ? [] : LinearizableSwitch.Warnings(_last.View.State),
+            .. _last is null ? [] : WithheldOptions.Warnings(_last.View.State),
+            .. StatusWarnings.OfTwoWinners(_twoWinners),
             .. AccessWarnings.Of(Context.System, _last?.View.State, _settings.Cluster.Name),
             .. CertificateWarnings.OfExpiry(Context.System),
         ];

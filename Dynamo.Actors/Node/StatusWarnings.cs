@@ -81,6 +81,11 @@ internal static class StatusWarnings
     public static string? OfPossibleLoss(ClusterState? state) =>
         state is not null && PossibleLoss.Stands(state) ? PossibleLoss.Warning : null;
 
+    public static IEnumerable<string> OfTwoWinners(TwoWinnersCounted? counted) =>
+        from bucket in counted?.Keys.Take(MaxNamed) ?? []
+        select $"{bucket.Value} keys of the linearizable bucket {bucket.Key} have two winners here, because a disk of another "
+            + "cluster has joined: 'dynamo export' shows them with siblings; put the value that is to stay";
+
     public static string? OfSetAside(NodeId self, long records, ClusterState? state) => records == 0 ? null
         : $"the store was an old copy, and {records} records are set aside because some may have been deleted since. "
             + (state is not null && OnlyCopies.AreAt(state, self)

@@ -36,6 +36,17 @@ internal static class GrantEntries
         }
     }
 
+    /// <summary>Another cluster's grants and default, except those that would allow more than an own entry does.</summary>
+    public static TaggedEntries WithoutRaises(TaggedEntries theirs, TaggedEntries own)
+    {
+        var kept = TaggedEntries.Empty;
+        if (DeniesByDefault(theirs)) kept = WithDefault(kept, denies: true, DefaultOf(theirs).Version);
+        var ownByCredential = All(own).ToLookup(grant => grant.Credential, StringComparer.Ordinal);
+        foreach (var grant in All(theirs).Where(grant => !Raises(grant, ownByCredential[grant.Credential])))
+            kept = kept.With(EntryTag.Grant, NameOf(grant), Of(theirs, grant));
+        return kept;
+    }
+
     /// <summary>0 without grants and without a default.</summary>
     public static ulong HashOf(TaggedEntries entries)
     {
@@ -48,6 +59,15 @@ internal static class GrantEntries
         }
         return to is null ? 0 : Fingerprint.Of(to);
     }
+
+    // A credential has the greatest right of the grants that cover a bucket, so a grant on another target can raise one too.
+    private static bool Raises(Grant grant, IEnumerable<Grant> own) =>
+        own.FirstOrDefault(set => NameOf(set) == NameOf(grant)) is { } replaced
+            ? grant.Right > replaced.Right
+            : own.Any(set => grant.Right > set.Right && (Includes(set, grant) || Includes(grant, set)));
+
+    private static bool Includes(Grant wide, Grant narrow) =>
+        wide.Scope == GrantScope.Prefix && narrow.Scope != GrantScope.Metrics && Rights.PrefixCovers(wide.Name, narrow.Name);
 
     private static string NameOf(Grant grant) => $"{grant.Credential}\n{(int)grant.Scope}{grant.Name}";
 }

@@ -13,7 +13,7 @@ namespace Dynamo.Core.Disasters;
 /// Decides whether a node's store is its first, a replacement, a copy, rolled back or old (docs/decisions/refills.md
 /// and disasters.md). A store can be several of these at once, so each has its own field.
 /// </summary>
-/// <param name="Saved">The cluster's state with which the store was opened. That of a copy has only what it brings.</param>
+/// <param name="Saved">The cluster's state with which the store was opened. Empty for a store that waits for a cluster.</param>
 /// <param name="Answers">The store's latest answers to roll calls.</param>
 internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog Answers)
 {
@@ -34,7 +34,10 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
 
     private bool IsWritingRollback { get; init; }
 
-    // The store is a copy in a linked site, and has yet to say so in the site's state.
+    // The cluster's name.
+    private string Site { get; init; } = "";
+
+    // The store is a copy, and has yet to say so in the state of the site that it joins, if that is linked.
     private bool OwesCopyMark { get; init; }
 
     // The store has yet to decide whether it gossips that it is the node's first.
@@ -55,7 +58,8 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         {
             IsDurable = !facts.IsVolatile,
             WasUndecided = facts.Gaps.IsUndecided,
-            OwesCopyMark = facts.IsCopy && saved.Links.PeersOf(site).Any(),
+            Site = site,
+            OwesCopyMark = facts.IsCopy,
             OwesClaim = !ClaimsOf(saved).Contains(self.Name),
             IsFlaggedReplaced = PossibleLoss.IsReplaced(saved, self),
         };
@@ -102,7 +106,8 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
     {
         var (store, state, effect) = step;
         if (!store.OwesCopyMark) return step;
-        return new(store with { OwesCopyMark = false }, Copies.Mark(state, store.Self, wallMs), effect);
+        if (state.Links.PeersOf(store.Site).Any()) state = Copies.Mark(state, store.Self, wallMs);
+        return new(store with { OwesCopyMark = false }, state, effect);
     }
 
     private StoreStep Compare(ClusterState own, ClusterState merged, StoreFacts facts, long wallMs)

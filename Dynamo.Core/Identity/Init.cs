@@ -65,6 +65,7 @@ internal sealed record Init(Candidate Self, ImmutableArray<Candidate> Others, Im
             return refusal;
         var foundedMs = Math.Max(NowMs, StoreCopy.LatestFoundingMs(merged) + 1);
         var state = StoreCopy.WithId(merged, FoundingIds.New(foundedMs, Self.Store));
+        state = MergedOptions.Record(merged, state);
         foreach (var member in present) state = state.With(member.After(merged.Members.GetValueOrDefault(member.Id, member)));
         return new InitStep.Found(FeedRules.RenewAfterRecovery(merged, state));
     }

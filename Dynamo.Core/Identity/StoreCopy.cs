@@ -1,5 +1,6 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Tombstones;
 
 namespace Dynamo.Core.Identity;
@@ -17,24 +18,20 @@ internal static class StoreCopy
     private static readonly EntryTag[] OfFormerId =
     [
         EntryTag.RollCall, EntryTag.RollAnswer, EntryTag.FormerFounding, EntryTag.RingRecovery, EntryTag.Recovering,
-        EntryTag.WaitingPlan, EntryTag.PlanHeard,
+        EntryTag.WaitingPlan, EntryTag.PlanHeard, EntryTag.MergedOptions,
     ];
 
-    /// <summary>The part that the store brings into the cluster that it joins: bucket options, grants, losses and links.</summary>
-    public static ClusterState Brought(ClusterState copy) => ClusterState.Empty with
-    {
-        BucketTable = copy.BucketTable.Map((_, bucket) => bucket with { Move = null }),
-        Links = copy.Links,
-        Site = copy.Site,
-        Entries = Without(copy.Entries, Enum.GetValues<EntryTag>().Except(OfData)),
-    };
+    /// <summary>The state of a cluster once the copy has joined it. A copy brings no ring, member or roll call.</summary>
+    /// <param name="site">The cluster's name.</param>
+    public static ClusterState Join(ClusterState copy, ClusterState cluster, NodeId self, string site, BucketOptions defaults) =>
+        HaveSameId(copy, cluster) ? cluster.Merge(DataOf(copy)) : new ForeignDisk(copy, self, site, defaults).Join(cluster);
 
-    /// <summary>The merge of two conflict modes keeps one, and last-write-wins would drop the other side's siblings.</summary>
+    /// <summary>The cluster keeps one conflict mode, and last-write-wins would drop the other side's siblings.</summary>
     /// <returns>Null: the copy may join.</returns>
     public static string? WhyLosesSiblings(ClusterState copy, ClusterState cluster, BucketOptions defaults)
     {
         // The options of this cluster's own copy are only older, like those of a node that was down.
-        if (copy.Header.FoundingId == cluster.Header.FoundingId) return null;
+        if (HaveSameId(copy, cluster) || MergedOptions.Cover(cluster, copy)) return null;
         foreach (var bucket in copy.BucketTable.Entries.Keys.Union(cluster.BucketTable.Entries.Keys))
         {
             var own = ConflictWords.Of(copy.OptionsOf(bucket, defaults).Conflicts);
@@ -58,6 +55,17 @@ internal static class StoreCopy
     /// <summary>A new founding must be later, whatever the clock says, because feeds and roll calls are ordered by it.</summary>
     public static long LatestFoundingMs(ClusterState copy) => copy.BucketTable.Feeds.Select(entry => entry.Feed.Generation)
         .Append(FoundingIds.TimeOf(copy.Header.FoundingId)).Append(FoundingIds.TimeOf(new RollCalls(copy).Stamp.Founding)).Max();
+
+    private static bool HaveSameId(ClusterState copy, ClusterState cluster) => copy.Header.FoundingId == cluster.Header.FoundingId;
+
+    // Bucket options, grants, losses and links.
+    private static ClusterState DataOf(ClusterState copy) => ClusterState.Empty with
+    {
+        BucketTable = copy.BucketTable.Map((_, bucket) => bucket with { Move = null }),
+        Links = copy.Links,
+        Site = copy.Site,
+        Entries = Without(copy.Entries, Enum.GetValues<EntryTag>().Except(OfData)),
+    };
 
     private static TaggedEntries Without(TaggedEntries entries, IEnumerable<EntryTag> tags) =>
         tags.Aggregate(entries, (left, tag) => left.Without(tag));

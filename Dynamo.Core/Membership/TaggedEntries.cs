@@ -87,6 +87,15 @@ internal enum EntryTag
 
     /// <summary>By node, a flag: see <see cref="Gossip.StopNotices"/>.</summary>
     Stopping = 32,
+
+    /// <summary>By node: how often it has joined with a <see cref="Identity.ForeignDisk"/>.</summary>
+    ForeignDisk = 33,
+
+    /// <summary>By bucket: see <see cref="Identity.WithheldOptions"/>.</summary>
+    WithheldOptions = 34,
+
+    /// <summary>By bucket: see <see cref="Identity.MergedOptions"/>.</summary>
+    MergedOptions = 35,
 }
 
 /// <summary>A register: the higher version wins, then the greater bytes.</summary>

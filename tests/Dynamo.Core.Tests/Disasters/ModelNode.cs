@@ -51,7 +51,7 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Store
     {
         saved = StateMigration.Apply(saved, id, facts);
         var waits = facts.IsCopy || !Completeness.IsFormed(saved);
-        var store = StoreLifecycle.Open(id, Site, waits ? StoreCopy.Brought(saved) : saved, answers ?? AnswerLog.Empty, facts);
+        var store = StoreLifecycle.Open(id, Site, waits ? ClusterState.Empty : saved, answers ?? AnswerLog.Empty, facts);
         var node = new ModelNode((waits ? ClusterState.Empty : saved).With(MemberOf(id)), store, facts);
         return node.On(new StoreEvent.Opened()).On(new StoreEvent.Adopting());
     }
@@ -104,7 +104,7 @@ internal sealed record ModelNode(ClusterState State, StoreLifecycle Store, Store
     {
         if (Store.IsOld) return this;
         var accepted = GossipExchange.Accept(State, peer, difference);
-        var (node, merged) = On(new StoreEvent.Merged(State), Completeness.IsFormed(State) ? accepted : accepted.Merge(Store.Saved));
+        var (node, merged) = On(new StoreEvent.Merged(State), accepted);
         return node.Change(merged);
     }
 

@@ -1,0 +1,132 @@
+using Dynamo.Core.Access;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Identity;
+using Dynamo.Core.Indexes;
+using Dynamo.Core.Losses;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
+using Dynamo.Core.Replicas;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Core.Tests.Identity;
+
+/// <summary>The disk's cluster has made each of its changes later than the running cluster.</summary>
+public sealed class ForeignDiskTests
+{
+    private const string Bucket = "shop", App = "token:app";
+    private const long HourMs = 3_600_000, Early = 1000, Late = 2000;
+
+    private static readonly ClusterState Cluster = Clusters.Of(7, "abc"), Disk = Clusters.Of(5, "abcd");
+    private static readonly BucketOptions Defaults = BucketOptions.Default;
+    private static readonly BucketPatch Patch = new(Bucket);
+    private static readonly NodeId Self = new("a");
+
+    private static readonly BucketPatch Everything = Patch.With(Defaults with { WarnSiblings = 7 })
+        .With(BucketOption.AllowStale, 1).With(BucketOption.Protected, 1).With(BucketOption.Feed, HourMs)
+        .WithIndex("city", new IndexDeclaration("city").Encode());
+
+    [Fact]
+    public void A_disk_adds_the_settings_that_the_cluster_lacks()
+    {
+        var joined = Join(Patched(Disk, Everything, Late), Cluster);
+
+        Assert.Equal(7, joined.OptionsOf(Bucket, Defaults).WarnSiblings);
+        Assert.Equal([1, HourMs, 1, null], BucketOption.Registers.Select(option => option.Get(joined, Bucket)));
+        Assert.Single(IndexGeneration.DeclaredIn(joined));
+        Assert.Empty(WithheldOptions.Warnings(joined));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void What_the_operator_has_turned_off_stays_off_even_if_the_node_hears_of_it_later(bool hearsLater)
+    {
+        var off = Patch.With(Defaults).With(BucketOption.AllowStale, 0).With(BucketOption.Protected, 0).With(BucketOption.Feed, 0);
+        var operated = Patched(Cluster, Everything with { Index = null }, Early);
+        operated = Patched(operated, off, Early);
+        var disk = Patched(Disk, Everything with { Index = hearsLater ? null : Everything.Index }, Late);
+
+        var joined = hearsLater ? Join(disk, Cluster).Merge(operated) : Join(disk, operated);
+
+        Assert.Equal(operated.BucketTable[Bucket], joined.BucketTable[Bucket]);
+    }
+
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData(1, false)]
+    public void A_bucket_becomes_linearizable_only_if_that_changes_no_option_of_the_operator(int? r, bool isLinearizable)
+    {
+        var disk = Disk.With(Bucket, new BucketEntry(1, LinearizableSwitch.Pinned(Defaults)))
+            .With(new NamedRegister(Bucket, LinearizableBuckets.Register, new(Late, nameof(Linearizability.On))));
+        var cluster = r is null ? Cluster : Patched(Cluster, Patch.With(Defaults with { Quorum = new(3, r.Value, 2) }), Early);
+
+        Assert.Equal(isLinearizable, Join(disk, cluster).IsLinearizable(Bucket));
+    }
+
+    [Theory]
+    [InlineData(AccessRight.Write, AccessRight.None, Bucket, AccessRight.None)]
+    [InlineData(AccessRight.Read, AccessRight.Write, Bucket, AccessRight.Read)]
+    [InlineData(AccessRight.None, AccessRight.Read, Bucket, AccessRight.None)]
+    [InlineData(AccessRight.Read, AccessRight.Write, "sh", AccessRight.Read)]
+    public void A_disk_lowers_a_right_but_raises_none(AccessRight own, AccessRight theirs, string target, AccessRight expected)
+    {
+        var scope = target == Bucket ? GrantScope.Bucket : GrantScope.Prefix;
+        var cluster = Cluster.With(GrantEntries.With(TaggedEntries.Empty, new(App, own, Bucket), Early));
+        var grants = GrantEntries.With(TaggedEntries.Empty, new(App, theirs, target, scope), Late);
+        grants = GrantEntries.With(grants, new(App, AccessRight.Write, "other"), Late);
+
+        var rights = new AccessPolicy(Join(Disk.With(grants), cluster).Entries, "site").RightsOf(App)!;
+
+        Assert.Equal(expected, Enum.GetValues<AccessRight>().LastOrDefault(right => rights.Allows(right, Bucket)));
+        Assert.True(rights.Allows(AccessRight.Write, "other"));
+    }
+
+    [Fact]
+    public void A_disk_opens_no_cluster_to_credentials_without_grants()
+    {
+        var open = Disk.With(GrantEntries.WithDefault(TaggedEntries.Empty, denies: false, Late));
+
+        Assert.True(GrantEntries.DeniesByDefault(Join(open, Cluster.With(GrantChange.AtFounding(TaggedEntries.Empty))).Entries));
+    }
+
+    [Fact]
+    public void Losses_add_up_and_a_disk_accepts_none()
+    {
+        var disk = Lost(Lost(PossibleLoss.Accept(PossibleLoss.Record(Disk, "both")), "b", partition: 0), "d", partition: 0);
+        var cluster = Lost(PossibleLoss.Record(Cluster, "both"), "b", partition: 1);
+
+        var joined = Join(disk, cluster);
+
+        Assert.True(PossibleLoss.Stands(joined));
+        Assert.True(PossibleLoss.Stands(Join(PossibleLoss.Record(Disk, "there"), Cluster)));
+        Assert.Equal([0, 1], LostPartitions.In(joined, node => node.Name == "b").UpToN.Keys);
+        Assert.Equal([0], LostPartitions.In(joined, node => node == Self).UpToN.Keys);
+
+        static ClusterState Lost(ClusterState state, string node, int partition) =>
+            new LostPartitions(2, LostPartitions.None.UpToN.Add(partition, 3)).Into(state, new(node));
+    }
+
+    [Fact]
+    public void A_copy_is_compared_with_the_options_that_init_merged_and_not_with_later_ones()
+    {
+        var lastWriteWins = Patch.With(Defaults with { Conflicts = ConflictMode.LastWriteWins });
+        var merged = Patched(Disk, lastWriteWins, Early);
+        var recovered = MergedOptions.Record(merged, StoreCopy.WithId(merged, 9));
+        foreach (var ttlMs in (long[])[HourMs, 0])
+            recovered = Patched(recovered, Patch.With(Defaults with { TtlMs = ttlMs }, former: Defaults with { TtlMs = 1 }), Late);
+
+        Assert.Null(StoreCopy.WhyLosesSiblings(Disk, recovered, Defaults));
+        Assert.NotNull(StoreCopy.WhyLosesSiblings(Patched(merged, Patch.With(Defaults), Late), recovered, Defaults));
+        Assert.NotNull(StoreCopy.WhyLosesSiblings(Cluster, recovered, Defaults));
+    }
+
+    private static ClusterState Join(ClusterState disk, ClusterState cluster) =>
+        StoreCopy.Join(disk, cluster, Self, "site", Defaults);
+
+    private static ClusterState Patched(ClusterState state, BucketPatch patch, long nowMs)
+    {
+        var (patched, refusal) = patch.ApplyTo(state, new(Clusters.MemberAt('a'), "site", Defaults, TimeSpan.Zero, nowMs));
+        Assert.Null(refusal);
+        return patched;
+    }
+}
