@@ -82,6 +82,16 @@ public sealed class DisasterLedger(Tally tally)
         }
     }
 
+    /// <summary>Each setting of a running cluster has the same value after a disk of another cluster has joined.</summary>
+    public void JudgeJoin(string node, IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> after)
+    {
+        foreach (var (name, value) in before)
+        {
+            var now = after.GetValueOrDefault(name, "another value");
+            Demand(Rule.SettingsSurviveJoins, now == value, $"a marked disk has changed {name} from {value} to {now} at {node}");
+        }
+    }
+
     public void Demand(Rule rule, bool holds, string otherwise, Excuse excuse = default, bool isExcused = false)
     {
         if (tally.Judges(rule) && !holds && !tally.Excuses(rule, excuse, isExcused)) _violations.Add(new(rule, otherwise));

@@ -47,6 +47,7 @@ public enum Rule
     NothingDestroyed,
     RecoveryHolds,
     ClustersApart,
+    SettingsSurviveJoins,
     NotOutvoted,
     SafeStops,
     StoppingNodesAbstain,

@@ -42,7 +42,13 @@ internal sealed partial class DisasterRun(DisasterSite site)
         var run = new DisasterRun(site);
         bool HasFailed() => site.Ledger.Violations.Any(found => found.Rule == (scenario.Sought ?? found.Rule));
         if (world.Stream("stopgap") is var stopgap && stopgap.Next(4) == 0) run.MeetTwin(stopgap);
-        if (world.Stream("fork").Next(3) == 0) run.RecoverAcrossRingChanges(HasFailed);
+        var forks = world.Stream("fork").Next(3) == 0;
+        var strangers = world.Stream("strangers");
+        if (strangers.Next(2) == 0) run.MeetSettingsOfTwin(strangers);
+        if (strangers.Next(3) == 0) run.RefillBesideStranger(strangers);
+        // A fork needs all spares.
+        if (strangers.Next(3) == 0 && !forks) run.ChangeRingBesideStranger(strangers);
+        if (forks) run.RecoverAcrossRingChanges(HasFailed);
         else for (var i = 1; i <= Incidents && !HasFailed(); i++) run.Incident(isLast: i == Incidents);
         var faults = site.Ledger.Violations.DistinctBy(violation => violation.Rule);
         return Simulation.Summary(world, new History(cluster.Shape.Buckets, () => 0), faults) with

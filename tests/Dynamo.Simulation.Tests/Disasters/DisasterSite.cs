@@ -89,6 +89,13 @@ internal sealed class DisasterSite(SimCluster cluster)
         .. Ledger.Keys.Chunk(32).SelectMany(some => cluster.Run(Task.WhenAll(some.Select(LookAsync)), Limit)),
     ];
 
+    /// <summary>A get from two primaries succeeds, and finds no value.</summary>
+    public bool IsAbsentAtPrimaries(Key key)
+    {
+        var read = _client.Current.GetAsync(new DynamoKey(key.Name, key.Bucket), new RequestSettings(PR: 2));
+        return cluster.Run(DynamoResult.OfAsync(read), Limit) is { IsDone: true, Value.IsFound: false };
+    }
+
     /// <summary>The value is a record or hint of some node, and not only set aside.</summary>
     public bool IsServed(Key key) => cluster.Members.Any(node => Serves(node, key));
 

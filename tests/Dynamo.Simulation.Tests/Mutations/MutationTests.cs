@@ -72,6 +72,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.NotOutvoted, "full-disks+FullNodesVote" },
         { Rule.TrueLosses, "refills+GapsOverstated" },
         { Rule.NothingDestroyed, "disasters+DiscardsForced" },
+        { Rule.SettingsSurviveJoins, "disasters+DiskOptionsWin" },
         { Rule.SafeStops, "restarts+StopLeasesNotKept" },
         { Rule.SafeStops, "restarts+GapsNotReported" },
         { Rule.StoppingNodesAbstain, "restarts+StoppingNodesVote" },

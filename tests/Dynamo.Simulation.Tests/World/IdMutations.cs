@@ -21,5 +21,9 @@ internal static class IdMutations
         _ => message,
     };
 
+    /// <param name="node">The receiver of the difference.</param>
+    public static GossipDelta WithOptionsOfDisk(GossipDelta delta, SimNode node) => !node.IsMarked ? delta
+        : delta with { Difference = delta.Difference.Merge(ClusterState.Empty with { BucketTable = node.State.BucketTable }) };
+
     private static GossipSyn WithoutId(GossipSyn syn) => syn with { Settings = syn.Settings.RemoveAll(setting => setting.Key == Key) };
 }

@@ -104,6 +104,7 @@ internal sealed class WatchedSerializer : SerializerWithStringManifest, IDirectS
             (_, GossipDelta delta) when _world.StalledGossip.Contains((delta.From.Node.Name, _process.Name)) =>
                 delta with { Difference = ClusterState.Empty },
             (WireMutation.StampsIgnored or WireMutation.IdsIgnored, StoreRequest request) => request with { Stamp = StoreFence.Of(system).Stamp },
+            (WireMutation.DiskOptionsWin, GossipDelta delta) => IdMutations.WithOptionsOfDisk(delta, Own()!),
             (WireMutation.DiscardsForced, SetAsideOrder { Restores: false } order) =>
                 new ForcedDiscard(order.Bucket, order.After),
             (WireMutation.HintsNotStored, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.Hint),

@@ -341,6 +341,9 @@ public enum WireMutation
     /// <summary>A syn shows another id than its sender has.</summary>
     IdsDiffer,
 
+    /// <summary>A marked disk's bucket options merge by their versions, whichever cluster has counted those.</summary>
+    DiskOptionsWin,
+
     /// <summary>While a node is being removed, reads of all keys are content with one replica.</summary>
     RemovalsLowerQuorums,
 
