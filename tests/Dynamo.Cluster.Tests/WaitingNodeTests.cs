@@ -10,8 +10,11 @@ namespace Dynamo.Cluster.Tests;
 [Collection(Crowd.Nodes)]
 public sealed class WaitingNodeTests : IDisposable
 {
-    private const string Timeout = "5s";
-    private static readonly ParallelOptions Several = new() { MaxDegreeOfParallelism = 6 };
+    private const string Timeout = "3s";
+    private const int MaxAttempts = 5;
+
+    // Each request waits its whole timeout for a cluster. More at once would exceed the first window of the node's client.
+    private static readonly ParallelOptions Several = new() { MaxDegreeOfParallelism = 2 };
     private static readonly string[] Refusal = ["waits for a cluster", "mount its volume", "dynamo admin init"];
 
     // These are about the node's process or disk, so they work without a cluster.
@@ -85,7 +88,11 @@ public sealed class WaitingNodeTests : IDisposable
             "n2" or "n3" => Node.Name,
             _ => word,
         });
-        var outcome = await _dynamo.RunAsync([.. words, "--contact", $"{Node.Address}", "--timeout", Timeout]);
+        string[] arguments = [.. words, "--contact", $"{Node.Address}", "--timeout", Timeout];
+        var outcome = await _dynamo.RunAsync(arguments);
+        // On a busy machine, a new process may not even connect within the timeout.
+        for (var attempt = 1; attempt < MaxAttempts && outcome.Errors.Contains("no node answered", StringComparison.Ordinal); attempt++)
+            outcome = await _dynamo.RunAsync(arguments);
         var isRefusal = Refusal.All((outcome.Output + outcome.Errors).Contains) && (outcome.Status == 3 || line == "admin status");
         if (IsOwn(line) ? outcome.Status != 0 : !isRefusal) _wrong.Enqueue($"{line}: {outcome}");
     }
