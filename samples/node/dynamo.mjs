@@ -5,7 +5,7 @@ import { text as readText } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const RETRYABLE = [429, 503, 504];
-const READ_OPTIONS = ['sort', 'n', 'r', 'pr', 'timeout', 'require-linearizable'];
+const READ_OPTIONS = ['sort', 'sort-type', 'n', 'r', 'pr', 'timeout', 'require-linearizable'];
 const UPDATE_ATTEMPTS = 20;
 // Asks for a key's values in a wrapper.
 const ACCEPT = 'application/vnd.dynamo.key+json';
@@ -37,6 +37,10 @@ const stringify = (document, spellings) => JSON.stringify(document, (name, value
 
 const siblingsOf = (document, spellings) =>
   (document.values ?? []).map(value => parse(value, spellings)).concat(document.data ?? []);
+
+/** An array repeats its parameter, as the parts of a tuple need. */
+const queryOf = (options = {}) => new URLSearchParams(Object.entries(options).flatMap(([name, value]) =>
+  [value].flat().map(part => [name, part instanceof Date ? part.toISOString() : part])));
 
 /** Not fetch, which takes the key ".." for a path, and whose HTTP/2 lets one request fail all others. */
 function request(node, route, { body, ...options }) {
@@ -103,10 +107,10 @@ export class Bucket {
     return response.statusCode === 404 ? 0n : BigInt(parse(text).value);
   }
 
-  /** Yields the sort key and the siblings of each item, through all pages. */
+  /** Yields the sort key, decoded if there is a sort-type, and the siblings of each item, through all pages. */
   async *query(key, options) {
     for await (const item of this.#items(['collections', key], options))
-      yield { sort: item.sort, siblings: siblingsOf(item) };
+      yield { sort: item.sortParts ?? item.sortValue ?? item.sort, siblings: siblingsOf(item) };
   }
 
   /** Yields { key, sort, siblings } for each match in a declared index, through all pages. */
@@ -169,7 +173,7 @@ export class Bucket {
 
   /** Tries each node in turn, but never repeats a write that may have taken effect. */
   async #send(method, path, options, { body, headers, allowed = [], stream = false } = {}) {
-    const route = `${['buckets', this.name, ...path].map(encodeURIComponent).join('/')}?${new URLSearchParams(options)}`;
+    const route = `${['buckets', this.name, ...path].map(encodeURIComponent).join('/')}?${queryOf(options)}`;
     headers = { ...this.headers, 'Content-Type': 'application/json', ...headers };
     let failure;
     for (const node of this.nodes) {

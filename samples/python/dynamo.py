@@ -9,7 +9,7 @@ import urllib.request
 
 RETRYABLE = (429, 503, 504)
 NETWORK_ERRORS = (OSError, http.client.HTTPException)
-READ_OPTIONS = ("sort", "n", "r", "pr", "timeout", "require-linearizable")
+READ_OPTIONS = ("sort", "sort-type", "n", "r", "pr", "timeout", "require-linearizable")
 UPDATE_ATTEMPTS = 20
 # Asks for a key's values in a wrapper.
 ACCEPT = "application/vnd.dynamo.key+json"
@@ -40,7 +40,7 @@ class Bucket:
 
     def update(self, key, change, **options):
         """Stores and returns change(siblings). Starts again if another writer was first."""
-        read_options = {name: options[name] for name in READ_OPTIONS if name in options}
+        read_options = {name: value for name, value in options.items() if _parameter(name) in READ_OPTIONS}
         for attempt in range(1, UPDATE_ATTEMPTS + 1):
             document, headers = self._read(key, {**read_options, "allow-stale": False})
             siblings = _siblings(document)
@@ -62,9 +62,9 @@ class Bucket:
             return json.load(response).get("value", 0)
 
     def query(self, key, **options):
-        """Yields the sort key and the siblings of each item, through all pages."""
+        """Yields the sort key, decoded if there is a sort_type, and the siblings of each item, through all pages."""
         for item in self._items(["collections", key], options):
-            yield item["sort"], _siblings(item)
+            yield item.get("sortParts") or item.get("sortValue") or item["sort"], _siblings(item)
 
     def find(self, index, term, **options):
         """Yields (key, sort key, siblings) for each match in a declared index, through all pages."""
@@ -110,7 +110,7 @@ class Bucket:
         """Tries each node in turn, but never repeats a write that may have taken effect."""
         route = "/".join(urllib.parse.quote(part, safe="") for part in ["buckets", self.name, *path])
         query = urllib.parse.urlencode(
-            {k.replace("_", "-"): str(v).lower() if isinstance(v, bool) else v for k, v in options.items()})
+            {_parameter(k): str(v).lower() if isinstance(v, bool) else v for k, v in options.items()}, doseq=True)
         headers = {**self.headers, "Content-Type": "application/json", **(headers or {})}
         for node in self.nodes:
             request = urllib.request.Request(f"{node}/{route}?{query}", body and body.encode(), headers, method=method)
@@ -140,6 +140,11 @@ class _StoredFloat(float):
 
     def __init__(self, text):
         self.text = text
+
+
+def _parameter(option):
+    """sort_type stands for sort-type, and from_ for from."""
+    return option.rstrip("_").replace("_", "-")
 
 
 def _siblings(document):
