@@ -233,8 +233,6 @@ internal sealed class LinkActor : BackgroundJob
         link?.Channel.NoteInbound(request.Body.Length);
         return PackedMessage.Unpack(request.Body) switch
         {
-            LinkProbe when !Completeness.IsFormed(_node.View.State) =>
-                throw new LinkException($"in {name}, {Joining.Refusal(_node.View.Self)}"),
             LinkProbe when request.To == "" || request.To == name =>
                 new LinkProfile(await _orders.ProfileAsync(needsAll: request.To != "" || link is null)),
             _ when request.To != name => throw new LinkException($"an address of {request.To} now belongs to cluster {name}"),
@@ -292,6 +290,11 @@ internal sealed class LinkActor : BackgroundJob
         await _node.SpreadAsync();
     }
 
+    // Before its first view, the actor knows no member, not even its own node.
+    private string WhyNotServing() => _node.View.State.Members.Count == 0 || Completeness.IsFormed(_node.View.State)
+        ? $"node {_node.View.Self} of {_node.Name} is starting"
+        : $"in {_node.Name}, {Joining.Refusal(_node.View.Self)}";
+
     /// <param name="finish">Gets the sender and the response or refusal, and returns the message to send.</param>
     private void Respond(Func<Task<IWireMessage>> serve, Func<IActorRef, IWireMessage, IWireMessage>? finish = null)
     {
@@ -302,8 +305,7 @@ internal sealed class LinkActor : BackgroundJob
             IWireMessage response;
             try
             {
-                response = _node.IsServing
-                    ? await serve() : new AdminRefused($"node {_node.View.Self} of {_node.Name} is starting");
+                response = _node.IsServing ? await serve() : new AdminRefused(WhyNotServing());
             }
             catch (Exception e) when (LinkNode.IsTransient(e))
             {
