@@ -54,7 +54,53 @@ public sealed class SiteProcedureTests : IAsyncLifetime, IDisposable
         Assert.Equal("apple\n", await _manual.DoneAsync(East, "dynamo get early"));
     }
 
+    [Fact]
+    public async Task Writers_fail_over_while_the_secret_rotates_and_a_site_retires()
+    {
+        await FollowAsync(_manual.StepsOf("Waiting for other sites"));
+        await FollowAsync(_manual.StepsOf("Planned failover and failback"));
+        Assert.Equal("apple\npaid\n", await _manual.DoneAsync(West, "dynamo get early; dynamo get order:7"));
+
+        await RotateAsync(_east);
+        await _manual.DoneAsync(West, "dynamo put late pear");
+        await RotateAsync(_west);
+        await FollowAsync(_manual.StepsOf("Rotating the secret"));
+        Assert.Equal("pear\n", await _manual.DoneAsync(East, "dynamo get late"));
+
+        await FollowAsync(_manual.StepsOf("Buckets that stay in some sites"));
+        await _manual.DoneAsync(East, "dynamo put home fig --bucket B; dynamo put last plum");
+        Assert.NotEqual(0, (await _manual.RunAsync(West, "dynamo put away fig --bucket B")).Status);
+
+        await FollowAsync(_manual.StepsOf("Retiring a site"));
+        Assert.Equal("plum\n", await _manual.DoneAsync(West, "dynamo get last"));
+    }
+
+    [Fact]
+    public async Task A_site_is_recovered_from_copies()
+    {
+        foreach (var node in _east.Nodes) await node.StopAsync();
+        await _manual.DoneAsync(West, "dynamo put only-west pear");
+        foreach (var node in _west.Nodes) await node.StopAsync();
+        foreach (var node in _west.Nodes) await File.WriteAllTextAsync(Path.Combine(node.DataDir, "is-a-copy"), "");
+        await StartAsync(_west);
+        await _manual.DoneAsync(West, "dynamo admin init --from-copies");
+        await StartAsync(_east);
+        await _manual.UntilStatusLacksAsync(West, "refilling");
+
+        await FollowAsync(_manual.StepsOf("Recovering a site from copies"));
+
+        Assert.Equal("apple\npear\n", await _manual.DoneAsync(East, "dynamo get early; dynamo get only-west"));
+    }
+
     private static Task StartAsync(WiredCluster site) => Task.WhenAll(site.Nodes.Select(node => node.StartAsync()));
+
+    private async Task RotateAsync(WiredCluster site)
+    {
+        foreach (var node in site.Nodes) await node.StopAsync();
+        foreach (var node in site.Nodes) node.Settings += "\ndynamo.cluster.secret = \"the second secret of both sites\"";
+        await StartAsync(site);
+        await _manual.RepeatAsync(site.Nodes[0], "dynamo get early");
+    }
 
     // The page runs its commands in east unless a prompt says otherwise.
     private async Task FollowAsync(ManualStep[] steps)
