@@ -1,3 +1,4 @@
+using Dynamo.Cli.Input;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 

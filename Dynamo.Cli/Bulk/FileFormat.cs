@@ -1,3 +1,5 @@
+using Dynamo.Cli.Input;
+
 namespace Dynamo.Cli.Bulk;
 
 internal static class FileFormat

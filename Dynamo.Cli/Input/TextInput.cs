@@ -1,5 +1,4 @@
 using System.Text;
-using Dynamo.Cli.Bulk;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Cli.Input;

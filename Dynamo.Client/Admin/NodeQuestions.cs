@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Dynamo.Core.Links;
 using Dynamo.Core.Identity;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;

@@ -9,10 +9,6 @@ internal static class JsonValues
 {
     public const string ContentType = "application/json";
 
-    /// <summary>Reads every text that a codec has read, whatever its options.</summary>
-    public static readonly JsonReaderOptions Lenient =
-        new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip, MaxDepth = int.MaxValue };
-
     /// <summary>A copy of the options, for documents that programs in other languages also read and write.</summary>
     public static JsonSerializerOptions WebOptions(JsonSerializerOptions given) => new(given)
     {

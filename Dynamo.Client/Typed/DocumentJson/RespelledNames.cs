@@ -29,8 +29,8 @@ internal static class RespelledNames
     // True for most updates, and allocates nothing.
     private static bool KeepsAllNamesInOrder(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> written)
     {
-        var before = new Utf8JsonReader(stored, JsonValues.Lenient);
-        var after = new Utf8JsonReader(written, JsonValues.Lenient);
+        var before = LenientJson.ReaderOf(stored);
+        var after = LenientJson.ReaderOf(written);
         while (ReadName(ref before))
         {
             do
@@ -52,7 +52,7 @@ internal static class RespelledNames
     private static HashSet<Field> FieldsIn(ReadOnlySpan<byte> json)
     {
         HashSet<Field> fields = [];
-        var reader = new Utf8JsonReader(json, JsonValues.Lenient);
+        var reader = LenientJson.ReaderOf(json);
         var parents = new Stack<Field?>();
         Field? current = null;
         while (reader.Read())

@@ -77,7 +77,7 @@ internal static class RoundedNumbers
 
     private static bool HasLongNumber(ReadOnlySpan<byte> json, int safeLength)
     {
-        var reader = new Utf8JsonReader(json, JsonValues.Lenient);
+        var reader = LenientJson.ReaderOf(json);
         while (reader.Read())
         {
             var isLong = reader.ValueSpan.Length > safeLength || reader.ValueSpan.ContainsAny("eE"u8);
@@ -90,7 +90,7 @@ internal static class RoundedNumbers
     private static List<Number> NumbersIn(ReadOnlySpan<byte> json)
     {
         var numbers = new List<Number>();
-        var reader = new Utf8JsonReader(json, JsonValues.Lenient);
+        var reader = LenientJson.ReaderOf(json);
         var parents = new Stack<string>();
         var path = "";
         while (reader.Read())

@@ -1,6 +1,6 @@
 using System.IO.Compression;
 
-namespace Dynamo.Cli.Bulk;
+namespace Dynamo.Cli.Input;
 
 /// <summary>A compression format of import and export files.</summary>
 /// <param name="Empty">A file without content. A compressor that gets no input may write nothing, which is no valid file.</param>
