@@ -8,9 +8,6 @@ internal static class DirectoryCodec
     // Fits the smallest frame that a node may have. An administrator asks for the parts of a larger state one by one.
     private const int MaxWholeBytes = 4 << 20;
 
-    // Each marks an optional part at the end of a directory.
-    private const byte Whole = 1, InMemory = 2;
-
     public static void Write(ByteWriter to, DirectoryRequest m) => to.Fixed64(m.KnownHash);
 
     public static DirectoryRequest ReadRequest(ref ByteReader from) => new(from.Fixed64());
@@ -23,12 +20,11 @@ internal static class DirectoryCodec
         to.Fixed64(m.StateHash);
         to.Nodes(m.Unreachable);
         StateCodec.Write(to, m.Defaults);
-        to.Count(m.Limits.MaxKeyBytes);
+        to.FlaggedCount(m.Limits.MaxKeyBytes, m.IsInMemory);
         to.Count(m.Limits.MaxValueBytes);
-        if (m.IsInMemory) to.Byte(InMemory);
         if (!m.IsWhole) return;
         var trailer = new ByteWriter();
-        trailer.Byte(Whole);
+        trailer.Byte(1);
         SectionCodec.WriteTrailer(trailer, m.State);
         if (to.Length + trailer.Length <= MaxWholeBytes) to.Append(trailer.Written);
     }
@@ -37,11 +33,11 @@ internal static class DirectoryCodec
     {
         var read = new ClusterDirectory(
             from.Text(), from.Node(), StateCodec.ReadState(ref from), from.Fixed64(), from.Nodes(),
-            StateCodec.ReadOptions(ref from), new RequestLimits(from.Int(), from.Int()))
+            StateCodec.ReadOptions(ref from), new RequestLimits(from.FlaggedCount(out var isInMemory), from.Int()))
         {
-            IsInMemory = from.TrySkip([InMemory]),
+            IsInMemory = isInMemory,
         };
-        return from.TrySkip([Whole]) ? read with { State = SectionCodec.ReadTrailerInto(read.State, ref from), IsWhole = true }
+        return from.TrySkip([1]) ? read with { State = SectionCodec.ReadTrailerInto(read.State, ref from), IsWhole = true }
             : read with { State = read.State with { LacksMoves = true } };
     }
 
