@@ -40,7 +40,7 @@ internal sealed class HomeCluster(TimeSpan timeout)
     /// <summary>Why the client has no cluster although its contacts respond, or null.</summary>
     public string? Conflict => Stranger is null
         ? _mixedContacts
-        : $"this client's cluster {Home!.Identity} does not respond, and another cluster does: {Stranger}. "
+        : $"this client's cluster {Home} does not respond, and another cluster does: {Stranger}. "
             + "If the cluster was rebuilt, restart the application";
 
     /// <summary>Another cluster has responded since the home cluster last did.</summary>

@@ -11,7 +11,8 @@ namespace Dynamo.Tests.Checker;
 /// consumer crashes within pages and between them, and resumes from its last saved cursor.
 /// </summary>
 public sealed class Mirror(
-    Workload workload, DynamoClient client, DynamoAdmin admin, Func<NodeAddress[]> contacts, Random random, MirrorCopy copy)
+    Workload workload, Func<DynamoClient> client, DynamoAdmin admin, Func<NodeAddress[]> contacts, Random random,
+    MirrorCopy copy)
 {
     private static readonly TimeSpan AdminTimeout = TimeSpan.FromSeconds(2);
 
@@ -86,7 +87,7 @@ public sealed class Mirror(
     private async Task<string[]> DifferencesAsync()
     {
         var keys = new List<DynamoKey>();
-        await foreach (var key in client.ListAsync(copy.Bucket, Encoding.UTF8.GetBytes(copy.Prefix))) keys.Add(key);
+        await foreach (var key in client().ListAsync(copy.Bucket, Encoding.UTF8.GetBytes(copy.Prefix))) keys.Add(key);
         var held = new Dictionary<DynamoKey, GetResult>();
         foreach (var some in keys.Chunk(16))
             foreach (var (key, got) in some.Zip(await Task.WhenAll([.. some.Select(GetAsync)])))
@@ -97,8 +98,8 @@ public sealed class Mirror(
     // The comparison reads more keys at once than a simulated coordinator admits.
     private async Task<GetResult> GetAsync(DynamoKey key)
     {
-        var read = await client.TryGetAsync(key);
-        return read.IsDone ? read.Value : read.Error is DynamoOverloadedException ? await client.GetAsync(key) : throw read.Error;
+        var read = await client().TryGetAsync(key);
+        return read.IsDone ? read.Value : read.Error is DynamoOverloadedException ? await client().GetAsync(key) : throw read.Error;
     }
 
     private async Task<DynamoException?> FollowAsync(bool untilCaughtUp, CancellationToken crash)
@@ -115,7 +116,7 @@ public sealed class Mirror(
         try
         {
             var roundStart = History.Now;
-            await foreach (var page in client.WatchAsync(watch, new(Timeout: Timeout), crash))
+            await foreach (var page in client().WatchAsync(watch, new(Timeout: Timeout), crash))
             {
                 operation.Ending = Ending.Ok;
                 var crashes = !untilCaughtUp && page.Changes.Count > 0 && random.Next(10) == 0;

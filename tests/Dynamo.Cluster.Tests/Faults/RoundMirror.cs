@@ -31,7 +31,7 @@ internal sealed class RoundMirror
             MayHaveLostMajority = () => plan.MayLoseMajority,
         };
         _mirror = new(
-            workload, client, admin, () => [.. cluster.InService.Select(node => node.Address)],
+            workload, () => client, admin, () => [.. cluster.InService.Select(node => node.Address)],
             plan.Chance(round, plan.Workers + 1), copy);
     }
 

@@ -81,7 +81,7 @@ public sealed class HomeClusterTests
 
         See(Clusters.Of(2, "abc"), 'c', 2);
         Assert.StartsWith(
-            "this client's cluster 'c' (id 1) does not respond, and another cluster does: 'c' (id 2) at a:1, b:1, c:1.",
+            "this client's cluster 'c' (id 1) at a:1, b:1, c:1 does not respond, and another cluster does: 'c' (id 2) at a:1",
             _home.Conflict, StringComparison.Ordinal);
 
         _home.Responded(Clusters.MemberAt('a').Address);

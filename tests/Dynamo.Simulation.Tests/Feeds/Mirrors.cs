@@ -38,7 +38,7 @@ internal static class Mirrors
         string? bucket = null)
     {
         var (random, history) = (cluster.Stream("mirror"), workload.History);
-        var client = cluster.Client("mirror", resendsPuts: false);
+        var client = new RestartedClient(cluster, "mirror", resendsPuts: false);
         var admin = DynamoAdmin.In(cluster.World.Network.Process(cluster.NameOf("mirror")).System!);
         bucket ??= scenario.Focus switch
         {
@@ -56,7 +56,7 @@ internal static class Mirrors
             IsInLostPartition = key => mayHaveLostMajority(bucket, key),
             WhyNotHeld = WhyNotHeld,
         };
-        return new Mirror(workload, client, admin, Contacts, random, copy)
+        return new Mirror(workload, () => client.Current, admin, Contacts, random, copy)
         {
             MaxAbsence = scenario.HasAbsentConsumer ? 25 : 2,
         };
