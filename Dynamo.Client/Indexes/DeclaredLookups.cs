@@ -60,20 +60,34 @@ internal sealed class DeclaredLookups(DynamoClient client, string bucket, string
         {
             var (records, next) = await open.Reader.PageAsync(selection, token, stop).ConfigureAwait(false);
             // The page has shown that the index is complete, so every unreadable record has its entry.
-            if (await FindOmittedAsync(open, query, stop).ConfigureAwait(false) is { } omitted)
-            {
-                if (!query.AllowStale) throw Refusal(open.Definition, omitted, query);
-                mayBeStale = true;
-            }
+            mayBeStale |= await MayOmitAsync(open, query, stop).ConfigureAwait(false);
             var items = records.Select(record => record.Change)
                 .Select(change => new DynamoItem(change.Key, change.Result with { MayBeStale = mayBeStale }));
             return new([.. items], next) { MayBeStale = mayBeStale };
         }
     }
 
+    /// <returns>The page must be marked: it leaves out a record, or the entries that would show that cannot be read.</returns>
+    /// <exception cref="DynamoFormatException">It leaves out a record, and the query allows no stale result.</exception>
+    private static async Task<bool> MayOmitAsync(OpenGeneration open, IndexQuery query, CancellationToken stop)
+    {
+        if (query.IsUnreadable) return false;
+        DynamoChange? omitted;
+        try
+        {
+            omitted = await FindOmittedAsync(open, query, stop).ConfigureAwait(false);
+        }
+        // Those entries have their own partition, whose outage must not fail the lookups of all terms.
+        catch (DynamoException e) when (e is DynamoQuorumException or DynamoUnavailableException)
+        {
+            return true;
+        }
+        if (omitted is not null && !query.AllowStale) throw Refusal(open.Definition, omitted, query);
+        return omitted is not null;
+    }
+
     private static async Task<DynamoChange?> FindOmittedAsync(OpenGeneration open, IndexQuery query, CancellationToken stop)
     {
-        if (query.IsUnreadable) return null;
         var index = open.Definition;
         foreach (var sort in UnreadableSorts.ToCheck(FieldTerm.Of(index.Declaration, query.Term), query.IsRange))
         {
