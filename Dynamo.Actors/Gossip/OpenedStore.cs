@@ -3,7 +3,6 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
-using Dynamo.Core.Wire;
 
 namespace Dynamo.Actors.Gossip;
 
@@ -18,7 +17,7 @@ internal sealed record OpenedStore(ClusterState State, ClusterState? Copy, Store
     public static OpenedStore Of(IStorageEngine engine, DynamoSettings settings)
     {
         var saved = SavedState.Load(engine, settings);
-        var (id, wasMarked) = SavedState.Load(engine, settings, SavedState.WaitingName, Read) ?? (engine.Store, false);
+        var (id, wasMarked) = SavedState.Load(engine, settings, WaitingRow.Name, WaitingRow.Read) ?? new(engine.Store, false);
         // The engine says so for its whole life, also after the node has joined and its actors have started again.
         var isMarked = wasMarked || (engine.IsCopy && !HasJoinedSinceMark(engine));
         if (Completeness.IsFormed(saved) && !isMarked) return new(saved, null, engine.Store, IsMarked: false);
@@ -28,20 +27,11 @@ internal sealed record OpenedStore(ClusterState State, ClusterState? Copy, Store
     /// <summary>Keeps the id and the mark across restarts, until the state of a cluster is saved.</summary>
     public async Task SaveWaitingAsync(IStorageEngine engine)
     {
-        var to = new ByteWriter();
-        to.Fixed64(Id.Value);
-        to.Bool(IsMarked);
-        await engine.SetMetaAsync(SavedState.WaitingName, to.ToArray());
+        await engine.SetMetaAsync(WaitingRow.Name, new WaitingRow(Id, IsMarked).ToBytes());
         await engine.SyncAsync();
     }
 
     // The cleared row has the id of the store that joined, and a mark gives a store a new id.
     private static bool HasJoinedSinceMark(IStorageEngine engine) =>
-        engine.GetMeta(SavedState.WaitingName).AsSpan().SequenceEqual(SavedState.JoinedBy(engine));
-
-    private static (StoreId, bool)? Read(ref ByteReader from)
-    {
-        var id = new StoreId(from.Fixed64());
-        return from.AtEnd ? null : (id, from.Bool());
-    }
+        engine.GetMeta(WaitingRow.Name).AsSpan().SequenceEqual(SavedState.JoinedBy(engine));
 }

@@ -11,9 +11,6 @@ namespace Dynamo.Actors.Gossip;
 /// <summary>The cluster state saved in a node's store: a restarted node knows its cluster, and ring and buckets survive a stop of all nodes.</summary>
 internal static class SavedState
 {
-    /// <summary>The row of an <see cref="OpenedStore"/> that waits for a cluster.</summary>
-    public const string WaitingName = "waiting";
-
     private const string Name = "cluster";
 
     /// <exception cref="StoreException">The saved state is damaged. Starting without it could cost the node its ring, so the node does not start.</exception>
@@ -33,7 +30,7 @@ internal static class SavedState
         return StateMigration.Apply(resized ?? state, settings.Node.Id, FactsOf(engine));
     }
 
-    /// <summary>The row <see cref="WaitingName"/> once the store has a cluster.</summary>
+    /// <summary>The <see cref="WaitingRow"/> once the store has a cluster.</summary>
     public static byte[] JoinedBy(IStorageEngine engine)
     {
         var to = new ByteWriter();
@@ -74,7 +71,7 @@ internal static class SavedState
         List<Task> writes = [.. sections.Select(section => Save(section.Name, section.Write)), Save(Name, StateCodec.Write)];
         // The state replaces these rows, so they go last. They are not read first, since a slow disk must not stall gossip.
         writes.Add(engine.SetMetaAsync(StateMigration.ResizesName, StateMigration.NoResizes));
-        writes.Add(engine.SetMetaAsync(WaitingName, JoinedBy(engine)));
+        writes.Add(engine.SetMetaAsync(WaitingRow.Name, JoinedBy(engine)));
         return Task.WhenAll(writes);
 
         Task Save(string name, Action<ByteWriter, ClusterState> write)

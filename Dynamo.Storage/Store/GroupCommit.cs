@@ -31,6 +31,7 @@ internal sealed class GroupCommit
     private Committed? _prepared;
     private Committed? _inDoubt;
     private bool _wasReadInDoubt;
+    private bool _owesCopyMark;
     private long _began;
 
     public GroupCommit(IBackend backend, RecordCache? cache, StoreOptions options)
@@ -40,6 +41,7 @@ internal sealed class GroupCommit
         _state = StoreState.Read(backend) ?? new StoreState(options.Owner);
         Queue = new CommitQueue(options);
         _repairer = new Repairer(backend, Queue, options.Log);
+        _owesCopyMark = options.IsCopy;
         OpenedAt = (_state.Id, _state.Commits);
         if (options.IsCopy) _state = _state with { Gaps = _state.Gaps.OpenAll() };
         else if (options.MayHaveLostTail(_state)) OpenGap(KeyRange.All);
@@ -273,7 +275,14 @@ internal sealed class GroupCommit
     {
         var batch = new RowBatch();
         state.Write(batch);
+        // This write ends the file is-a-copy, and the node may die before it has seen the mark.
+        if (_owesCopyMark)
+        {
+            batch.Values.Append(new WaitingRow(state.Id, IsMarked: true).ToBytes());
+            batch.Put(Table.Meta, RowKeys.NamedValue(WaitingRow.Name));
+        }
         _backend.Write(batch, sync: true);
+        _owesCopyMark = false;
         _state = state;
         _options.Witness?.Last = state.MayLackTail ? (state.Id, state.Commits) : null;
     }

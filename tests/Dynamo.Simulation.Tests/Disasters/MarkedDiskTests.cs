@@ -141,6 +141,14 @@ public sealed class MarkedDiskTests
 
     private static SimOptions OptionsOf(string site) => DisasterSite.OptionsOf(nodes: 3, hasSingle: false) with { Site = site };
 
+    [Fact]
+    public void A_mark_outlasts_a_crash_before_the_node_has_started() => Run(stage =>
+    {
+        stage.Rebuild();
+
+        stage.JoinOriginal(crashesAtFirstStart: true);
+    });
+
     private static void Run(Action<Stage> test) => OwnThread.Run(() =>
     {
         using var cluster = new SimCluster(new SimWorld(1), OptionsOf("east"));
@@ -184,9 +192,10 @@ public sealed class MarkedDiskTests
             Wait(4);
         }
 
-        public void JoinOriginal()
+        public void JoinOriginal(bool crashesAtFirstStart = false)
         {
             Cluster.SwapDisks([Cluster.Nodes[2]], _ => _attachOriginal!());
+            if (crashesAtFirstStart) Cluster.SwapDisks([Cluster.Nodes[2]], _ => { });
             Wait(30);
             Assert.Equal(Cluster.Nodes[0].ClusterId, Cluster.Nodes[2].ClusterId);
         }
