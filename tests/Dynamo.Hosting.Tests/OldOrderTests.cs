@@ -13,7 +13,8 @@ using Microsoft.Extensions.Hosting;
 namespace Dynamo.Hosting.Tests;
 
 /// <summary>The sequenced journals of tests/Versions/write-order.</summary>
-public sealed partial class OldStoreTests
+[Trait("Level", "Gate")]
+public sealed class OldOrderTests : OldStoreTest
 {
     [Theory]
     [InlineData("19284a6c/order", "stopped")]

@@ -1,9 +1,6 @@
-using Dynamo.Backup;
-using Dynamo.Backup.Targets;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
 using Dynamo.Tests.Support;
-using Microsoft.Extensions.Hosting;
 
 namespace Dynamo.Hosting.Tests;
 
@@ -31,19 +28,4 @@ public sealed partial class OldStoreTests
     }
 
     /// <summary>Restores the only backup of a kept target, from a copy, since a restore marks its target as in use.</summary>
-    private async Task<RestoreReport> RestoreAsync(IHost node, string kept)
-    {
-        foreach (var file in Directory.GetFiles(kept, "*", SearchOption.AllDirectories))
-        {
-            var copy = Path.Combine(_folder.At("target"), Path.GetRelativePath(kept, file));
-            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
-            File.Copy(file, copy);
-        }
-        var name = Path.GetFileNameWithoutExtension(Directory.GetFiles(Path.Combine(kept, "backups")).Single());
-        using var target = BackupTargets.Open(_folder.At("target"));
-        await using var admin = DynamoAdmin.Open();
-        await using var dynamo = await ConnectAsync(node);
-        await dynamo.GetAsync("waits for the ring");
-        return await new ClusterRestore(admin, AddressOf(node), target, Limit, merges: true, null, default).RunAsync(name);
-    }
 }

@@ -6,25 +6,18 @@ using Dynamo.Client.DataTypes;
 using Dynamo.Client.Indexes;
 using Dynamo.Client.Typed;
 using Dynamo.Core.Feeds;
-using Dynamo.Core.Membership;
 using Dynamo.Tests.Support;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace Dynamo.Hosting.Tests;
 
 /// <summary>A node of today starts on the store that a node of a released version left, and serves every key in it.</summary>
 [Trait("Level", "Gate")]
-public sealed partial class OldStoreTests : IDisposable
+public sealed partial class OldStoreTests : OldStoreTest
 {
     private const string Keys = "keys.txt";
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
-    private readonly Folder _folder = new();
 
     public static IEnumerable<object[]> Kept =>
         Versions.Stores.SelectMany(store => new[] { "off", "on" }, (store, hold) => new object[] { store, hold });
-
-    public void Dispose() => _folder.Dispose();
 
     [Theory]
     [MemberData(nameof(Kept))]
@@ -141,28 +134,4 @@ public sealed partial class OldStoreTests : IDisposable
     }
 
     private static DynamoKey KeyOf(string text) => text.Split('/') is var parts ? new DynamoKey(parts[1], parts[0]) : default;
-
-    private static NodeAddress AddressOf(IHost node) => node.Services.GetRequiredService<RunningNode>().Address!.Value;
-
-    private static Task<DynamoClient> ConnectAsync(IHost node) => DynamoClient.ConnectAsync(new DynamoClientOptions { Contacts = [AddressOf(node)], Timeout = Limit });
-
-    private async Task<IHost> StartAsync(string folder, string cluster, int port = 0)
-    {
-        var config = NodeConfig.Parse($$"""
-            dynamo {
-              cluster { {{cluster}} }
-              ring.partitions = 8
-              bucket { n = 1, r = 1, w = 1 }
-              gossip { interval = 100ms, heartbeat-interval = 50ms, probe-timeout = 50ms }
-              node.name = n1
-              storage { data-dir = "{{_folder.At(folder).Replace('\\', '/')}}" }
-            }
-            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}} }
-            """);
-        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddDynamoNode(config);
-        var host = builder.Build();
-        await host.StartAsync();
-        return host;
-    }
 }
