@@ -33,7 +33,7 @@ public sealed class HandOffsTests
     {
         var reason = Of(hasRecords, isLeaving, silent: new(down), isKnownDown: true).WhyStuck();
 
-        var expected = $"a handoff waits for members that are down: start {down}, and run the command again";
+        var expected = $"a handoff waits for members that are down: start {down}, and run 'dynamo admin transfers --wait'";
         Assert.Equal(isStuck ? expected : null, reason);
     }
 
@@ -62,7 +62,8 @@ public sealed class HandOffsTests
 
         var reason = new HandOffs(directory, [new(Given.N4, [transfer], [])]).WhyPlanStalls();
 
-        Assert.Equal(stalls ? "the plan waits for members that are down: start n2, and run the command again" : null, reason);
+        const string expected = "the plan waits for members that are down: start n2, and run 'dynamo admin transfers --wait'";
+        Assert.Equal(stalls ? expected : null, reason);
     }
 
     private static HandOffs Of(bool hasRecords, bool isLeaving, NodeId? silent = null, bool isKnownDown = false)

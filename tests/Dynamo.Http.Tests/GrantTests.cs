@@ -146,7 +146,8 @@ public sealed partial class GrantTests : IAsyncLifetime
         for (var i = 0; i < 3; i++) await SendAsync("write", "PUT", "/buckets/b/keys/hot", $"{i}");
         await SendAsync("none", "GET", "/buckets/b/keys/hot");
         var top = (await SendAsync("ops", "GET", "/admin/top?limit=1")).Json;
-        string[] expected = ["b hot 3", "b 0xff 50000", "b 0xff 50000", "b hot 3", "b 4", "token:write 4", "token:none 1"];
+        string[] expected =
+            ["b hot 3", "b 0xff 50000 True", "b 0xff 50000 True", "b hot 3", "b 4", "token:write 4", "token:none 1"];
         Assert.Equal(expected, top.EnumerateObject().SelectMany(list => list.Value.EnumerateArray())
             .Select(row => string.Join(' ', row.EnumerateObject().Select(field => field.Value))));
     }

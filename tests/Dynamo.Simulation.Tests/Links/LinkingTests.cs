@@ -1,6 +1,8 @@
 using Dynamo.Client;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Wire;
 using Dynamo.Protocol;
 
 namespace Dynamo.Simulation.Tests.Links;
@@ -18,7 +20,10 @@ public sealed class LinkingTests
         AssertRefused(reason, s.StartLink);
         s.East.Fill(5);
         Assert.All(s.East.Cluster.Members, node =>
-            Assert.Equal((0, null), (node.Engine!.Journal.Head, node.Engine.GetMeta("links"))));
+        {
+            var saved = new ByteReader(node.Engine!.GetMeta("links"));
+            Assert.Equal((0, true), (node.Engine.Journal.Head, LinkStateCodec.Read(ref saved).IsEmpty));
+        });
     }, west: setting);
 
     [Fact]
