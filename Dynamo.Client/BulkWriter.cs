@@ -19,7 +19,7 @@ internal sealed class Doubt
 /// </summary>
 /// <param name="clock">The client's clock.</param>
 /// <param name="describe">A write's key and size. Writes without a key wait for no other.</param>
-/// <param name="attempt">Makes one attempt, and raises the doubt in its <see cref="RequestSettings.OnResent"/>.</param>
+/// <param name="attempt">Makes one attempt, and raises the doubt in its <see cref="Proxy.LibrarySettings.OnResent"/>.</param>
 internal sealed class BulkWriter<T>(
     ClientClock clock, Func<T, (DynamoKey? Key, long Bytes)> describe, Func<T, Doubt, Task> attempt)
 {

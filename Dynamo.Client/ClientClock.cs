@@ -27,8 +27,6 @@ internal sealed class ClientClock(ActorSystem? system, CancellationToken closed 
     /// <summary>The wall clock, for times that other processes read.</summary>
     public DateTimeOffset UtcNow => system?.Scheduler.Now ?? DateTimeOffset.UtcNow;
 
-    public static ClientClock Of(IDynamoClient client) => (client as DynamoClient)?.Clock ?? Real;
-
     /// <exception cref="ObjectDisposedException">The client was closed.</exception>
     public async Task PauseAsync(TimeSpan time, CancellationToken cancellation)
     {

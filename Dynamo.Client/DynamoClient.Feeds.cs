@@ -37,7 +37,7 @@ public sealed partial class DynamoClient
         // A poll can outlive the enumeration.
         watch = watch with { Prefix = watch.Prefix.ToArray() };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
-        var members = MembersOf(watch.InSite, stop.Token, settings?.Party);
+        var members = MembersOf(watch.InSite, stop.Token, settings?.Library.Party);
         var pages = new FeedConsumer(watch, members, timeout).RunAsync().GetAsyncEnumerator(CancellationToken.None);
         try
         {

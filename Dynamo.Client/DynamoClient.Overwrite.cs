@@ -71,9 +71,6 @@ public sealed partial class DynamoClient
             new Conflicts(Clock, cancellation).TryRunAsync(() => ReadAndDeleteAsync(key, asked, cancellation));
     }
 
-    /// <summary>As far as this client has heard.</summary>
-    internal bool IsLinearizable(string bucket) => State?.IsLinearizable(bucket) == true;
-
     internal bool HasLinearizableBuckets => State?.BucketTable.Linearizable.Count > 0;
 
     /// <summary>Runs a read and its write after this client's earlier ones of the key. It waits for one timeout at most.</summary>
@@ -85,7 +82,7 @@ public sealed partial class DynamoClient
     {
         // An invalid timeout fails the operation's first request.
         var maxWait = settings?.Timeout is { } timeout && IsValid(timeout) ? timeout : Timeout;
-        return _turns.RunAsync(key, kind, turn => readAndWrite(RequestSettings.InTurn(settings, turn)), maxWait, cancellation);
+        return _turns.RunAsync(key, kind, turn => readAndWrite((settings ?? RequestSettings.Default).InTurn(turn)), maxWait, cancellation);
     }
 
     /// <summary>A get of which only the context is valid.</summary>
@@ -95,7 +92,7 @@ public sealed partial class DynamoClient
 
     // Who has copied the value makes no difference to the write.
     private static RequestSettings KindOf(RequestSettings? settings) =>
-        settings is { OwnsValue: true } ? settings with { OwnsValue = false } : settings ?? RequestSettings.Default;
+        settings is { Library.OwnsValue: true } ? settings.Owning(false) : settings ?? RequestSettings.Default;
 
     // An earlier remove would take the update with it, so the update waits for that. It is sent outside its turn, or the
     // updates of a hot key would never overlap again.
@@ -120,7 +117,7 @@ public sealed partial class DynamoClient
         RequestSettings? settings, CancellationToken cancellation)
         where T : class
     {
-        var takesTurns = !_options.IsNodeOwned || valueBytes >= MinBytesToTakeTurns || IsLinearizable(key.Bucket);
+        var takesTurns = !_options.IsNodeOwned || valueBytes >= MinBytesToTakeTurns || this.IsLinearizable(key.Bucket);
         var write = takesTurns ? InTurnAsync(key, kind, readAndWrite, settings, cancellation) : readAndWrite(settings);
         return write.WaitAsync(cancellation);
     }

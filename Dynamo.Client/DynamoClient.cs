@@ -113,13 +113,6 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
 
     internal TimeSpan Timeout => _options.Timeout;
 
-    /// <summary>Another implementation is taken to have the default timeout.</summary>
-    internal static TimeSpan TimeoutOf(IDynamoClient client) => (client as DynamoClient)?.Timeout ?? new DynamoClientOptions().Timeout;
-
-    /// <summary>A random number other than 0. A real client's source is seeded in simulations.</summary>
-    internal static ulong NewIdOf(IDynamoClient client) =>
-        (client as DynamoClient)?.NextWriteId() ?? (ulong)Random.Shared.NextInt64(1, long.MaxValue);
-
     internal ILoggerFactory Loggers => _options.Loggers;
 
     internal ClientClock Clock { get; }
@@ -186,7 +179,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     /// <exception cref="DynamoException">See its derived types.</exception>
     public Task<PutResult> PutIfUnchangedAsync(
         DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        WriteAsync(ResultForm.Put, key, value, isDelete: false, context, settings, cancellation, IfUnchanged);
+        WriteAsync(WithTtlOf(key), key, value, isDelete: false, context, settings, cancellation, IfUnchanged);
 
     /// <summary>Deletes a key if the context has seen all that it holds; see <see cref="PutIfUnchangedAsync"/>.</summary>
     /// <inheritdoc cref="DeleteAsync" path="/param"/>
@@ -288,7 +281,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         try
         {
             var get = new GetRequest(0, Stored(key), asked, 0)
-            { WantsMetadata = true, IsContextOnly = isContextOnly, IsQueried = asked.IsQueried, Stale = asked.Stale };
+            { WantsMetadata = true, IsContextOnly = isContextOnly, IsQueried = asked.Library.IsQueried, Stale = asked.Stale };
             return AskAsync(form, get, asked, cancellation);
         }
         catch (Exception e)
@@ -304,7 +297,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
 
     // A request can outlive its call: in a queue of the client or of remoting, or in an embedded node.
     private static ReadOnlyMemory<byte> Owned(ReadOnlyMemory<byte> value, RequestSettings? settings) =>
-        settings is { OwnsValue: true } ? value : value.ToArray();
+        settings is { Library.OwnsValue: true } ? value : value.ToArray();
 
     private Task<T> WriteOwnedAsync<T>(
         ResultForm<T> form, DynamoKey key, ReadOnlyMemory<byte> value, bool isDelete, DynamoContext context,
@@ -345,10 +338,10 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         if (asked.Validate() is { } bad) throw DynamoBadRequestException.Of(bad);
         if (asked.RequireLinearizable && request.BucketName != "")
             request = request with { RequiresLinearizable = true };
-        if (asked.RequiresSiblings && request is PutRequest) request = request with { RequiresSiblings = true };
+        if (asked.Library.RequiresSiblings && request is PutRequest) request = request with { RequiresSiblings = true };
         var wait = request is PutRequest ? asked.WaitFor : DatacenterWait.None;
-        if ((_choice is null || asked.StaysInFirstSite) && wait == DatacenterWait.None)
-            return SubmitAsync(asked.InSite ?? _completions, form, request, timeout, cancellation);
+        if ((_choice is null || asked.Library.StaysInFirstSite) && wait == DatacenterWait.None)
+            return SubmitAsync(asked.Library.InSite ?? _completions, form, request, timeout, cancellation);
         return Enum.IsDefined(wait) ? AskAcrossSitesAsync(form, request, wait, timeout, cancellation)
             : throw DynamoBadRequestException.Of(new($"WaitFor is {wait}: must be None, One or All", "wait-for"));
     }

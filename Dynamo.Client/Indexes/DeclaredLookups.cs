@@ -113,7 +113,7 @@ internal sealed class DeclaredLookups(DynamoClient client, string bucket, string
         state = await client.LatestStateAsync(site, first: null, stop).ConfigureAwait(false);
         if (OpenGeneration.Of(client, site, state, bucket, name) is { } latest) return latest;
         // The directory hides the buckets that the credential may not read.
-        var settings = new RequestSettings(R: 1) { Party = party };
+        var settings = new RequestSettings(R: 1).For(party);
         var probe = await client.TryGetAsync(new(name, bucket), settings, stop).ConfigureAwait(false);
         throw probe.Error is { Code: FailureCodes.Forbidden } refusal
             ? refusal : MissingIndex.Refusal(state, bucket, name);

@@ -68,7 +68,7 @@ public static class DynamoIndexes
         // AddHostedService would keep only the first index of each type.
         .AddSingleton<IHostedService>(provider => new Service<T>(provider.GetRequiredKeyedService<DynamoIndex<T>>(name)));
 
-    private static DynamoClient ClientOf<T>(DynamoBucket<T> bucket) => bucket.Client as DynamoClient
+    private static DynamoClient ClientOf<T>(DynamoBucket<T> bucket) => bucket.Client.Undecorated
         ?? throw new ArgumentException(
             $"an index by a function needs a DynamoClient (got {bucket.Client.GetType().Name})", nameof(bucket));
 

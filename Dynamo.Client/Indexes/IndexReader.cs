@@ -12,7 +12,7 @@ internal sealed record IndexSelection(string Term, Func<DynamoQuery, DynamoQuery
     /// <summary>A further condition on the records that have the term.</summary>
     public Func<IndexedRecord, bool> Filter { get; init; } = _ => true;
 
-    /// <inheritdoc cref="RequestSettings.Party"/>
+    /// <inheritdoc cref="LibrarySettings.Party"/>
     public object? Party { get; init; }
 }
 
@@ -134,7 +134,7 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
     /// <param name="entries">Selects entries of unreadable records.</param>
     /// <param name="isWanted">Judges each such record.</param>
     /// <param name="stop">Cancels the search.</param>
-    /// <param name="party">See <see cref="RequestSettings.Party"/>.</param>
+    /// <param name="party">See <see cref="LibrarySettings.Party"/>.</param>
     public async Task<IndexedRecord?> FindUnreadableAsync(
         Func<IndexLayout, DynamoQuery> entries, Func<IndexedRecord, bool> isWanted, CancellationToken stop,
         object? party = null)

@@ -15,7 +15,7 @@ internal sealed class FeedProcessor<T>(
     // An instance that waits for the lease reads the lag this often.
     private static readonly TimeSpan StandbyInterval = TimeSpan.FromSeconds(5);
 
-    private readonly ClientClock _clock = ClientClock.Of(source.Client);
+    private readonly ClientClock _clock = source.Client.Clock;
 
     private readonly DynamoCollection<Checkpoint> _items = source.Client
         .Bucket(options.LeaseBucket, DynamoCodec.Document<Checkpoint>(), Checkpoint.Resolver)

@@ -23,7 +23,7 @@ internal sealed class FeedMembers(
     private readonly ConcurrentDictionary<NodeId, TimeSpan> _heardAt = [];
     private readonly ConcurrentDictionary<NodeId, TimeSpan> _relayedAt = [];
 
-    /// <inheritdoc cref="RequestSettings.Party"/>
+    /// <inheritdoc cref="LibrarySettings.Party"/>
     public object? Party { get; init; }
 
     public TimeSpan Now => system.Scheduler.MonotonicClock;

@@ -30,7 +30,7 @@ public sealed class DynamoSession
     private readonly Lock _gate = new();
     private readonly ClientClock _clock;
 
-    internal DynamoSession(IDynamoClient client) => (_client, _clock) = (client, ClientClock.Of(client));
+    internal DynamoSession(IDynamoClient client) => (_client, _clock) = (client, client.Clock);
 
     private TimeSpan Now => _clock.Now;
 
@@ -44,7 +44,7 @@ public sealed class DynamoSession
     {
         // Refuses one key too many before anything is sent.
         ContextOf(key);
-        var limit = settings?.Timeout ?? DynamoClient.TimeoutOf(_client);
+        var limit = settings?.Timeout ?? _client.Timeout;
         var began = Now;
         var got = await _client.GetAsync(key, settings, cancellation).ConfigureAwait(false);
         for (var pause = FirstPause; !TrySee(key, got); pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)

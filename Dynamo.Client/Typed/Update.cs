@@ -15,7 +15,7 @@ internal abstract class Update<T>(DynamoBucket<T> bucket, string key)
 
     public string Key => key;
 
-    public ClientClock Clock { get; } = ClientClock.Of(bucket.Client);
+    public ClientClock Clock { get; } = bucket.Client.Clock;
 
     /// <summary>Only updates of an equal family share a round. Null: this one shares none.</summary>
     protected abstract object? Family { get; }
@@ -85,7 +85,7 @@ internal abstract class Update<T>(DynamoBucket<T> bucket, string key)
     /// <returns>Null: the update declines.</returns>
     protected abstract Change<T>? Decide(Versioned<T> current, UpdateRound<T> round);
 
-    private string? WhyHides(GetResult got) => bucket.Client is DynamoClient { State: { } state }
+    private string? WhyHides(GetResult got) => bucket.Client.State is { } state
         ? bucket.StoredNames?.WhyHides(IndexGeneration.DeclaredIn(state, bucket.Name), got.Values)
         : null;
 }

@@ -63,7 +63,7 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         var prepared = Array.ConvertAll(calls, call => call.Update.PrepareAsync(this));
         await Task.WhenAll(prepared).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var got = Read;
-        var deadline = _clock.Now + ((turn.Timeout ?? DynamoClient.TimeoutOf(_bucket.Client)) * MaxTimeShare);
+        var deadline = _clock.Now + ((turn.Timeout ?? _bucket.Client.Timeout) * MaxTimeShare);
         foreach (var (call, preparation) in calls.Zip(prepared))
         {
             if (call != leader && (IsLarge(got) || _clock.Now > deadline)) break;
@@ -72,7 +72,7 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
             _decisions.Add(decision);
             if (decision.Change is not { } change) continue;
             Changes++;
-            got = Read with { Values = [change.Bytes], Metadata = [new(null, null, TtlAfter(PutSettings()))] };
+            got = Read with { Values = [change.Bytes], Metadata = [] };
         }
         // A put that others share must not end with the leader's cancellation.
         var cancellation = calls.Length == 1 ? leader.Cancellation : CancellationToken.None;
@@ -111,13 +111,6 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
     private RequestSettings PutSettings() => KeptMetadata.WithExpiry(
         KeptMetadata.WithContent(turn, Read.Metadata), Read, leader.KeepsTtl, elapsed: _clock.Now - _began);
 
-    private TimeSpan? TtlAfter(RequestSettings put)
-    {
-        var cluster = (_bucket.Client as DynamoClient)?.KnownDirectory;
-        var bucketTtlMs = cluster?.State.OptionsOf(_bucket.Name, cluster.Defaults).TtlMs ?? 0;
-        return KeptMetadata.TtlAfter(put, TimeSpan.FromMilliseconds(bucketTtlMs));
-    }
-
     private async Task<PutResult> PutAsync(ReadOnlyMemory<byte> value, RequestSettings settings, CancellationToken cancellation)
     {
         if (KeptMetadata.RemainingTtl(Read) <= _clock.Now - _began)
@@ -134,9 +127,10 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         var hasSeenAll = decision.EarlierChanges + (decision.Change is null ? 0 : 1) == Changes;
         // With the put's context, a caller could replace later callers' changes that it has never seen.
         var context = isStored && hasSeenAll ? put!.Value!.Context : Read.Context;
+        var ttl = isStored ? KeptMetadata.TtlAfter(settings, put!.Value!.BucketTtl) : null;
         if (decision.Change is { } change)
         {
-            var written = new Versioned<T>(true, change.Value, context, 1) { Ttl = TtlAfter(settings) };
+            var written = new Versioned<T>(true, change.Value, context, 1) { Ttl = ttl };
             if (isStored) call.End(new UpdateOutcome<T>(isWritten: true, written));
             if (put!.Error is not { MayHaveTakenEffect: true } unknown) return;
             call.Update.OnUnknownOutcome();
@@ -145,8 +139,13 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         }
         var restsOnGet = decision.EarlierChanges == 0 && call.Number <= _lastCallBeforeGet;
         if (!restsOnGet && !isStored) return;
-        if (decision.Error is { } thrown) call.Fail(thrown);
-        else call.End(new UpdateOutcome<T>(isWritten: false, decision.Current! with { Context = context }));
+        if (decision.Error is { } thrown)
+        {
+            call.Fail(thrown);
+            return;
+        }
+        var seen = decision.EarlierChanges == 0 ? decision.Current! : decision.Current! with { Ttl = ttl };
+        call.End(new UpdateOutcome<T>(isWritten: false, seen with { Context = context }));
     }
 
     /// <summary>What one update has made of the value: a change, a refusal or an exception.</summary>

@@ -87,7 +87,7 @@ internal sealed class BatchRoutes(NodeAccess node)
                 Ttl = RequestOptions.TtlOf(item.Ttl) ?? defaults.Ttl,
                 ContentType = item.ContentType,
                 ContentEncoding = item.ContentEncoding,
-                OwnsValue = true,
+                Library = defaults.Library with { OwnsValue = true },
             };
             var put = await (overwrites
                 ? node.Client.TryOverwriteAsync(key, item.Value.Bytes, settings, aborted)
