@@ -68,8 +68,8 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
     private async Task ReplaceInOrderAsync(DynamoKey key, CacheEntry? entry, CancellationToken token)
     {
         var replacing = _turns.RunAsync(
-            key, AnyReplacement, turn => DynamoResult.OfAsync(ReplaceAsync(key, entry, RequestSettings.Default.InTurn(turn), token)),
-            _maxWait, token);
+            key, new Turn<GetResult>(AnyReplacement),
+            turn => DynamoResult.OfAsync(ReplaceAsync(key, entry, RequestSettings.Default.InTurn(turn), token)), _maxWait, token);
         (await replacing.WaitAsync(token).ConfigureAwait(false)).OrThrow();
     }
 

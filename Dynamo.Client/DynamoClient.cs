@@ -51,7 +51,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         _ownsSystem = ownsSystem;
         _random = random;
         Clock = new(system, _closing.Token);
-        _turns = new KeyTurns(Clock);
+        Turns = new KeyTurns(Clock);
         _completions = StartProxy(options);
         if (options.Failover.Count > 0) _choice = StartFailover();
     }

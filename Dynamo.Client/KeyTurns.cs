@@ -19,9 +19,9 @@ internal sealed class KeyTurns(ClientClock clock)
     }
 
     /// <param name="key">The key.</param>
-    /// <param name="kind">
+    /// <param name="turn">
     /// Writes of an equal kind that wait next to each other get the result of the last one, and only that one runs. If
-    /// it throws or is invalid, the one before it runs too. Null: the operation shares no write.
+    /// it throws or is invalid, the one before it runs too. An update that another one's round settles does not run.
     /// </param>
     /// <param name="operation">
     /// Puts the completer into its requests' settings, and observes the cancellation itself. Its turn ends with its task.
@@ -29,17 +29,16 @@ internal sealed class KeyTurns(ClientClock clock)
     /// <param name="maxWait">The longest wait for the turn.</param>
     /// <param name="cancellation">Ends the wait for the turn.</param>
     public async Task<DynamoResult<T>> RunAsync<T>(
-        DynamoKey key, object? kind, Func<ICompleter, Task<DynamoResult<T>>> operation, TimeSpan maxWait,
+        DynamoKey key, Turn<T> turn, Func<ICompleter, Task<DynamoResult<T>>> operation, TimeSpan maxWait,
         CancellationToken cancellation)
         where T : class
     {
         var caller = BlockedCaller.Current;
-        var turn = new Turn<DynamoResult<T>>(kind);
         var (busy, isFirst) = Enter(key, turn);
         busy.Blocked.Add(caller);
-        var outcome = isFirst ? null : await WaitAsync(key, busy.Queue, turn, maxWait, cancellation).ConfigureAwait(false);
-        var mustRun = outcome is null;
-        outcome ??= StartAsync(operation, busy.Blocked);
+        if (!isFirst) await WaitAsync(busy.Queue, turn, maxWait, cancellation).ConfigureAwait(false);
+        var mustRun = turn.State == TurnState.Running;
+        var outcome = mustRun ? StartAsync(operation, busy.Blocked) : turn.Outcome ?? WithoutTurn<T>(key, maxWait, cancellation);
         await ((Task)outcome).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         busy.Blocked.Remove(caller);
         if (mustRun)
@@ -53,9 +52,39 @@ internal sealed class KeyTurns(ClientClock clock)
         return await outcome.ConfigureAwait(false);
     }
 
+    /// <summary>The <see cref="KeyQueue.LastNumber"/> of a key whose turn the caller has.</summary>
+    public long LastNumberOf(DynamoKey key)
+    {
+        lock (_gate) return _busy[key].Queue.LastNumber;
+    }
+
+    /// <inheritdoc cref="KeyQueue.Take"/>
+    public List<Turn> Take(Turn running)
+    {
+        lock (_gate) return KeyQueue.Take(running);
+    }
+
+    /// <inheritdoc cref="KeyQueue.GiveBack" path="/summary"/>
+    public void GiveBack(DynamoKey key, List<Turn> taken)
+    {
+        List<Turn> ended;
+        lock (_gate) ended = _busy[key].Queue.GiveBack(taken);
+        foreach (var turn in ended) turn.EndWait();
+    }
+
     // Turns an exception before the operation's first await into a failed task.
     private static async Task<T> StartAsync<T>(Func<ICompleter, Task<T>> operation, ICompleter completer) =>
         await operation(completer).ConfigureAwait(false);
+
+    private static Task<DynamoResult<T>> WithoutTurn<T>(DynamoKey key, TimeSpan maxWait, CancellationToken cancellation)
+        where T : class
+    {
+        if (cancellation.IsCancellationRequested) return Task.FromCanceled<DynamoResult<T>>(cancellation);
+        var overloaded = new DynamoOverloadedException(
+            $"this call has waited for {maxWait.TotalSeconds:0.###}s behind the client's earlier calls on the key {key}: "
+            + "it had no effect");
+        return Task.FromResult(new DynamoResult<T>(null, overloaded));
+    }
 
     private (BusyKey Busy, bool IsFirst) Enter(DynamoKey key, Turn turn)
     {
@@ -66,7 +95,8 @@ internal sealed class KeyTurns(ClientClock clock)
         }
     }
 
-    private void Leave<T>(DynamoKey key, KeyQueue queue, Turn<T> turn, Task<T> outcome, bool replacesOthers)
+    private void Leave<T>(DynamoKey key, KeyQueue queue, Turn<T> turn, Task<DynamoResult<T>> outcome, bool replacesOthers)
+        where T : class
     {
         IReadOnlyList<Turn> replaced;
         Turn? next;
@@ -76,43 +106,35 @@ internal sealed class KeyTurns(ClientClock clock)
             if (queue.IsEmpty) _busy.Remove(key);
         }
         // These go first, so that their callers do not take on the next operation's calls.
-        foreach (var earlier in replaced.OfType<Turn<T>>()) earlier.EndWith(outcome);
-        next?.Start();
+        foreach (var earlier in replaced.Cast<Turn<T>>())
+        {
+            earlier.Outcome = outcome;
+            earlier.EndWait();
+        }
+        next?.EndWait();
     }
 
-    /// <returns>The outcome of an operation that was replaced, was cancelled or has given up. Null: it must run.</returns>
-    private async Task<Task<DynamoResult<T>>?> WaitAsync<T>(
-        DynamoKey key, KeyQueue queue, Turn<DynamoResult<T>> turn, TimeSpan maxWait, CancellationToken cancellation)
-        where T : class
+    private async Task WaitAsync(KeyQueue queue, Turn turn, TimeSpan maxWait, CancellationToken cancellation)
     {
         var timer = new CancellationTokenSource();
         _ = GiveUpLaterAsync();
-        var registration = cancellation.Register(Withdraw);
-        var outcome = await turn.Wait.ConfigureAwait(false);
+        var registration = cancellation.Register(() => TryLeave(isCancelled: true));
+        await turn.Wait.ConfigureAwait(false);
         registration.Unregister();
         timer.CancelInline();
-        return outcome;
-
-        void Withdraw()
-        {
-            lock (_gate)
-            {
-                if (!queue.TryWithdraw(turn)) return;
-            }
-            turn.EndWith(Task.FromCanceled<DynamoResult<T>>(cancellation));
-        }
 
         async Task GiveUpLaterAsync()
         {
-            if (!await clock.TryPauseAsync(maxWait, timer.Token).ConfigureAwait(false)) return;
+            if (await clock.TryPauseAsync(maxWait, timer.Token).ConfigureAwait(false)) TryLeave(isCancelled: false);
+        }
+
+        void TryLeave(bool isCancelled)
+        {
             lock (_gate)
             {
-                if (!queue.TryGiveUp(turn)) return;
+                if (!queue.TryLeave(turn, isCancelled)) return;
             }
-            var overloaded = new DynamoOverloadedException(
-                $"this call has waited for {maxWait.TotalSeconds:0.###}s behind the client's earlier calls on the key {key}: "
-                + "it had no effect");
-            turn.EndWith(Task.FromResult(new DynamoResult<T>(null, overloaded)));
+            turn.EndWait();
         }
     }
 

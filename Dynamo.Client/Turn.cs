@@ -8,42 +8,51 @@ internal enum TurnState
     /// <summary>A later write runs in its place.</summary>
     Sharing,
 
+    /// <summary>The round of the running update has it, and ends it or gives it back.</summary>
+    Taken,
+
     Running,
 
     Ended,
 }
 
-/// <summary>One operation's place in a <see cref="KeyQueue"/>.</summary>
-internal abstract class Turn
+/// <summary>One operation's place in a <see cref="KeyQueue"/>. Only that queue changes it.</summary>
+/// <param name="kind">Operations of an equal kind may share a write. Null: this one shares none.</param>
+internal abstract class Turn(object? kind)
 {
-    protected Turn() => Place = new(this);
+    private readonly TaskCompletionSource _wait = new();
 
-    public LinkedListNode<Turn> Place { get; }
+    public LinkedListNode<Turn> Place => field ??= new(this);
 
-    /// <summary>Only its queue changes it.</summary>
     public TurnState State { get; set; }
 
-    /// <summary>Whether this write makes the earlier one pointless.</summary>
-    public abstract bool Replaces(Turn earlier);
+    /// <summary>Its number in the order of the key's calls, from 1.</summary>
+    public long Number { get; set; }
 
-    /// <summary>Lets an operation run that has waited.</summary>
-    public abstract void Start();
-}
+    /// <summary>It was cancelled or has waited for too long while a round had it.</summary>
+    public bool WantsToLeave { get; set; }
 
-/// <summary>A turn, and the wait of its caller.</summary>
-/// <param name="kind">Neighbours of an equal kind share one write. Null: the operation shares none.</param>
-internal sealed class Turn<T>(object? kind) : Turn
-{
-    private readonly TaskCompletionSource<Task<T>?> _wait = new();
+    /// <summary>An update builds on the value before it. Any other write makes an earlier one of its kind pointless.</summary>
+    public virtual bool IsUpdate => false;
 
-    /// <summary>Gives the outcome of an operation that has ended without running, or null once it must run.</summary>
-    public Task<Task<T>?> Wait => _wait.Task;
+    public abstract bool HasOutcome { get; }
+
+    /// <summary>Ends once the operation must run, or has left the queue.</summary>
+    public Task Wait => _wait.Task;
 
     private object? Kind => kind;
 
-    public override bool Replaces(Turn earlier) => kind is not null && earlier is Turn<T> other && kind.Equals(other.Kind);
+    public bool SharesWith(Turn other) => kind is not null && other.GetType() == GetType() && kind.Equals(other.Kind);
 
-    public override void Start() => _wait.SetResult(null);
+    public void EndWait() => _wait.SetResult();
+}
 
-    public void EndWith(Task<T> outcome) => _wait.SetResult(outcome);
+/// <inheritdoc/>
+internal class Turn<T>(object? kind) : Turn(kind)
+    where T : class
+{
+    /// <summary>A completed task. Null: no write has settled the operation.</summary>
+    public Task<DynamoResult<T>>? Outcome { get; set; }
+
+    public override bool HasOutcome => Outcome is not null;
 }

@@ -3,7 +3,8 @@ namespace Dynamo.Client.Typed;
 /// <summary>One get of a key, the changes of one or more updates in order, and one conditional put.</summary>
 /// <param name="leader">The call that makes the requests.</param>
 /// <param name="turn">The settings of those requests.</param>
-internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
+/// <param name="queues">Where the leader has the key's turn, and other updates wait. Null: the key has no queue.</param>
+internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn, KeyTurns? queues)
 {
     // A larger value gets a put of its own, because it may be refused as too large.
     private const int MaxSharedBytes = 256 << 10;
@@ -12,6 +13,7 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
     private const double MaxTimeShare = 0.1;
 
     private readonly DynamoBucket<T> _bucket = leader.Update.Bucket;
+    private readonly DynamoKey _key = leader.Update.Bucket.Key(leader.Update.Key);
     private readonly ClientClock _clock = leader.Update.Clock;
     private readonly List<Decision> _decisions = [];
     private TimeSpan _began;
@@ -28,31 +30,30 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
     /// <summary>The number of updates that have changed the value so far.</summary>
     public int Changes { get; private set; }
 
-    /// <summary>What the first of the round's updates has prepared for all of them.</summary>
-    public object? Shared { get; set; }
+    /// <summary>What the operations of a ledger share. Null: none has been prepared.</summary>
+    public LedgerRound? Ledger { get; set; }
 
-    /// <param name="waiting">Null: the leader runs alone.</param>
     /// <returns>The leader's outcome, or the failure of a put that has had no effect.</returns>
-    public async Task<DynamoResult<UpdateOutcome<T>>> RunAsync(WaitingUpdates<T>? waiting)
+    public async Task<DynamoResult<UpdateOutcome<T>>> RunAsync(bool takesOthers = true)
     {
         _began = _clock.Now;
-        _lastCallBeforeGet = waiting?.LastNumber ?? long.MaxValue;
+        _lastCallBeforeGet = queues?.LastNumberOf(_key) ?? long.MaxValue;
         var fresh = RequestSettings.Fresh(_bucket.WithDemand(turn));
-        Read = await _bucket.Client.GetAsync(_bucket.Key(leader.Update.Key), fresh, leader.Cancellation).ConfigureAwait(false);
-        var others = IsLarge(Read) ? [] : waiting?.Take(leader) ?? [];
+        Read = await _bucket.Client.GetAsync(_key, fresh, leader.Cancellation).ConfigureAwait(false);
+        var others = takesOthers && !IsLarge(Read) ? queues?.Take(leader) ?? [] : [];
         DynamoException? failure;
         try
         {
-            failure = await DecideAndPutAsync([leader, .. others]).ConfigureAwait(false);
+            failure = await DecideAndPutAsync([leader, .. others.Cast<UpdateCall<T>>()]).ConfigureAwait(false);
         }
         finally
         {
-            waiting?.GiveBack(others);
+            queues?.GiveBack(_key, others);
         }
-        if (leader.Outcome is { } outcome) return new(await outcome.ConfigureAwait(false), null);
+        if (leader.Outcome is { } outcome) return await outcome.ConfigureAwait(false);
         // Another caller's change may have passed a lower limit of the cluster.
         if (failure is DynamoBadRequestException && Changes > 1)
-            return await new UpdateRound<T>(leader, turn).RunAsync(waiting: null).ConfigureAwait(false);
+            return await new UpdateRound<T>(leader, turn, queues).RunAsync(takesOthers: false).ConfigureAwait(false);
         return new(null, failure);
     }
 
@@ -74,8 +75,8 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
             Changes++;
             got = Read with { Values = [change.Bytes], Metadata = [] };
         }
-        // A put that others share must not end with the leader's cancellation.
-        var cancellation = calls.Length == 1 ? leader.Cancellation : CancellationToken.None;
+        // A put that was sent keeps the turn until its response, because the next call's get must see it.
+        var cancellation = queues is null ? leader.Cancellation : CancellationToken.None;
         var settings = PutSettings();
         var put = Changes == 0 ? null
             : await DynamoResult.OfAsync(PutAsync(got.Values[0], settings, cancellation)).ConfigureAwait(false);
@@ -116,7 +117,7 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         if (KeptMetadata.RemainingTtl(Read) <= _clock.Now - _began)
             throw new DynamoConditionException("the value has expired since it was read", Read.Context);
         return await _bucket.Client
-            .PutIfUnchangedAsync(_bucket.Key(leader.Update.Key), value, Read.Context, _bucket.WithType(settings), cancellation)
+            .PutIfUnchangedAsync(_key, value, Read.Context, _bucket.WithType(settings), cancellation)
             .ConfigureAwait(false);
     }
 

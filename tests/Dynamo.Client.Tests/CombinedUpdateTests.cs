@@ -36,6 +36,14 @@ public sealed class CombinedUpdateTests(OneNode node) : IClassFixture<OneNode>, 
     }
 
     [Fact]
+    public async Task An_update_does_not_overtake_an_overwrite()
+    {
+        var (_, _, last) = Together(() => (Append("a"), Texts.OverwriteAsync(_key, "new", Patient), Append("b")));
+
+        Assert.Equal("newb", (await last).Value);
+    }
+
+    [Fact]
     public async Task Only_the_caller_fails_whose_function_throws_or_whose_value_is_too_large()
     {
         var runs = 0;
@@ -162,7 +170,7 @@ public sealed class CombinedUpdateTests(OneNode node) : IClassFixture<OneNode>, 
     private T Together<T>(Func<T> start)
     {
         var turn = new TaskCompletionSource<DynamoResult<object>>();
-        _ = node.Client.InTurnAsync(new(_key, Bucket), kind: null, _ => turn.Task, Patient, default);
+        _ = node.Client.InTurnAsync(new(_key, Bucket), new Turn<object>(kind: null), _ => turn.Task, Patient, default);
         var calls = start();
         turn.SetResult(new(new object(), null));
         return calls;
