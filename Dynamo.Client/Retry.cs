@@ -5,8 +5,10 @@ namespace Dynamo.Client;
 /// <param name="cancellation">Ends the retries.</param>
 internal sealed class Retry(ClientClock clock, CancellationToken cancellation)
 {
-    private const int FirstPauseMs = 50;
-    private const int MaxPauseMs = 2000;
+    /// <summary>The longest pause after one failure. It doubles with each further one.</summary>
+    public TimeSpan FirstPause { get; init; } = TimeSpan.FromMilliseconds(50);
+
+    public TimeSpan MaxPause { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>No attempt starts later than this after the first. The default is no limit.</summary>
     public TimeSpan Limit { get; init; } = Timeout.InfiniteTimeSpan;
@@ -53,8 +55,7 @@ internal sealed class Retry(ClientClock clock, CancellationToken cancellation)
     public Task BackOffAsync(long failures) =>
         clock.PauseAsync(LongestPause(failures) * (0.5 + (ClientClock.Jitter / 2)), cancellation);
 
-    private static TimeSpan LongestPause(long failures) =>
-        TimeSpan.FromMilliseconds(Math.Min(FirstPauseMs * Math.Pow(2, failures - 1), MaxPauseMs));
+    private TimeSpan LongestPause(long failures) => FirstPause * Math.Min(Math.Pow(2, failures - 1), MaxPause / FirstPause);
 
     private bool MayRetry(DynamoException error, long failures, TimeSpan elapsed)
     {

@@ -22,7 +22,6 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
     // The records that a lookup reads at once.
     private const int MaxBatchBytes = 2 << 20, MaxBatchRecords = 500;
     private const int UnreadableEntriesPerPage = 20;
-    private static readonly TimeSpan FirstPoll = TimeSpan.FromMilliseconds(20), LastPoll = TimeSpan.FromMilliseconds(250);
 
     private readonly EntryChecks _checks = new(client, definition);
     private readonly CoordinatorStates _states = new(client, definition.Site);
@@ -30,23 +29,6 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
     // The origin and the fill for which the last checkpoint that was read was complete.
     private volatile string? _completeFor;
     private volatile int _recordBytes = 64 << 10;
-
-    /// <summary>Repeats a call while it fails because the index is incomplete.</summary>
-    public static async Task<T> WhenReadyAsync<T>(
-        DynamoClient client, TimeSpan deadline, Func<Task<T>> call, CancellationToken stop)
-    {
-        for (var pause = FirstPoll; ; pause = pause * 2 < LastPoll ? pause * 2 : LastPoll)
-        {
-            try
-            {
-                return await call().ConfigureAwait(false);
-            }
-            catch (DynamoUnavailableException e) when (e.Code == FailureCodes.IndexNotReady && client.Now + pause < deadline)
-            {
-                await client.PauseAsync(pause, stop).ConfigureAwait(false);
-            }
-        }
-    }
 
     /// <summary>Joins pages, which a function reads by their size and token.</summary>
     public static async IAsyncEnumerable<T> AllAsync<T>(

@@ -47,9 +47,10 @@ public sealed class DynamoSession
         var limit = settings?.Timeout ?? _client.Timeout;
         var began = Now;
         var got = await _client.GetAsync(key, settings, cancellation).ConfigureAwait(false);
-        for (var pause = FirstPause; !TrySee(key, got); pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
+        for (var failures = 1; !TrySee(key, got); failures++)
         {
-            await _clock.PauseAsync(pause, cancellation).ConfigureAwait(false);
+            var retry = new Retry(_clock, cancellation) { FirstPause = FirstPause, MaxPause = MaxPause };
+            await retry.BackOffAsync(failures).ConfigureAwait(false);
             got = await GetAgainAsync(key, settings, limit - (Now - began), cancellation).ConfigureAwait(false)
                 ?? throw new DynamoStaleException(key, limit);
         }
