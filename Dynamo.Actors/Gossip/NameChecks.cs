@@ -129,8 +129,8 @@ internal sealed class NameChecks(IGossipNode node, OwnLifecycle life, Refusals r
 
     private void Yield(NodeAddress other) => life.On(
         new LifeEvent.NameIsTaken(),
-        $"node {node.Self.Id} ended: a live node at {other} has its name in cluster {node.Origin.Cluster} (dynamo.node.name). Give this one another name or stop the other; "
-        + "a copy of the other's data folder must not be used, so start this one empty");
+        $"node {node.Self.Id} ended: a live node at {other} has its name in cluster {node.Origin.Cluster} (dynamo.node.name). Give this one another name or stop the other, "
+        + "which may also belong to another cluster of that name. Start this one empty only if its data folder is a copy of the other's");
 
     private NameVerdict Judge(Member holder, NodeAddress claimant)
     {

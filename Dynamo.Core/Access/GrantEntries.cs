@@ -42,7 +42,7 @@ internal static class GrantEntries
         var kept = TaggedEntries.Empty;
         if (DeniesByDefault(theirs)) kept = WithDefault(kept, denies: true, DefaultOf(theirs).Version);
         var ownByCredential = All(own).ToLookup(grant => grant.Credential, StringComparer.Ordinal);
-        foreach (var grant in All(theirs).Where(grant => !Raises(grant, ownByCredential[grant.Credential])))
+        foreach (var grant in All(theirs).Where(grant => !Raises(grant, [.. ownByCredential[grant.Credential]])))
             kept = kept.With(EntryTag.Grant, NameOf(grant), Of(theirs, grant));
         return kept;
     }
@@ -61,10 +61,13 @@ internal static class GrantEntries
     }
 
     // A credential has the greatest right of the grants that cover a bucket, so a grant on another target can raise one too.
-    private static bool Raises(Grant grant, IEnumerable<Grant> own) =>
-        own.FirstOrDefault(set => NameOf(set) == NameOf(grant)) is { } replaced
-            ? grant.Right > replaced.Right
-            : own.Any(set => grant.Right > set.Right && (Includes(set, grant) || Includes(grant, set)));
+    private static bool Raises(Grant grant, Grant[] own)
+    {
+        if (Array.Find(own, set => NameOf(set) == NameOf(grant)) is { } replaced) return grant.Right > replaced.Right;
+        // A credential without any right left is shut out, also from the targets that only the other cluster knows.
+        var isShutOut = Array.TrueForAll(own, set => set.Right == AccessRight.None);
+        return own.Any(set => grant.Right > set.Right && (isShutOut || Includes(set, grant) || Includes(grant, set)));
+    }
 
     private static bool Includes(Grant wide, Grant narrow) =>
         wide.Scope == GrantScope.Prefix && narrow.Scope != GrantScope.Metrics && Rights.PrefixCovers(wide.Name, narrow.Name);

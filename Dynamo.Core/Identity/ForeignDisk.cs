@@ -57,12 +57,29 @@ internal sealed class ForeignDisk(ClusterState disk, NodeId self, string site, B
     // A TTL would expire the cluster's new values, and an N would move its keys.
     private ClusterState AddOptions(ClusterState state, string bucket)
     {
-        if (disk.BucketTable[bucket].Entry is not { Options: var theirs } || state.Buckets.ContainsKey(bucket)) return state;
+        if (disk.BucketTable[bucket].Entry is not { Options: var theirs }) return state;
+        if (state.BucketTable[bucket].Entry is { } own)
+            return MergedOptions.AreOutdated(state, disk, bucket) ? ExtendTtl(state, bucket, own, theirs) : state;
+        // The strict quorums of a linearizable bucket were not chosen for an ordinary one.
+        if (disk.IsLinearizable(bucket) && !state.IsLinearizable(bucket)) theirs = theirs with { Quorum = defaults.Quorum };
         var quorum = theirs.Quorum.N == defaults.Quorum.N ? theirs.Quorum : defaults.Quorum;
         var taken = theirs with { Quorum = quorum, TtlMs = defaults.TtlMs };
         // No command can change the quorums of a linearizable bucket.
         var wanted = state.IsLinearizable(bucket) ? theirs with { Quorum = quorum } : theirs;
         if (taken != defaults) state = state.With(bucket, new BucketEntry(OptionsVersion, taken));
+        return WithheldOptions.Record(state, bucket, wanted, taken);
+    }
+
+    // The options that an init has merged from older copies would expire values that the operator has since meant to keep.
+    private static ClusterState ExtendTtl(ClusterState state, string bucket, BucketEntry own, BucketOptions theirs)
+    {
+        var taken = own.Options;
+        if (taken.TtlMs != 0 && (theirs.TtlMs == 0 || theirs.TtlMs > taken.TtlMs))
+        {
+            taken = taken with { TtlMs = theirs.TtlMs };
+            state = state.With(bucket, new BucketEntry(own.Version + 1, taken));
+        }
+        var wanted = state.IsLinearizable(bucket) ? theirs with { Quorum = taken.Quorum } : theirs;
         return WithheldOptions.Record(state, bucket, wanted, taken);
     }
 

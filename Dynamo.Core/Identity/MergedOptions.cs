@@ -1,10 +1,11 @@
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Core.Identity;
 
 /// <summary>
-/// The versions of the bucket options that an init has merged from copies. They are those of the copies' cluster, so a late
-/// copy can be compared with them. It cannot be compared with the later versions of the new cluster.
+/// The versions and conflict modes of the bucket options that an init has merged from copies. They are those of the copies'
+/// cluster, so a late copy can be compared with them. It cannot be compared with the later versions of the new cluster.
 /// </summary>
 internal static class MergedOptions
 {
@@ -16,14 +17,30 @@ internal static class MergedOptions
     {
         var entries = TaggedEntries.Empty.With(EntryTag.MergedOptions, FormerId, IdEntryOf(copies));
         foreach (var bucket in copies.Buckets.Keys)
-            entries = entries.With(EntryTag.MergedOptions, bucket, new(VersionOf(copies, bucket)));
+        {
+            byte[] conflicts = [(byte)copies.OptionsOf(bucket, BucketOptions.Default).Conflicts];
+            entries = entries.With(EntryTag.MergedOptions, bucket, new(VersionOf(copies, bucket), conflicts));
+        }
         return recovered.With(entries);
     }
 
     /// <summary>The cluster was recovered from copies of the copy's cluster, whose options were at least as new.</summary>
-    public static bool Cover(ClusterState cluster, ClusterState copy) =>
-        cluster.Entries[EntryTag.MergedOptions, FormerId].Version == IdEntryOf(copy).Version
+    public static bool Cover(ClusterState cluster, ClusterState copy) => AreFrom(cluster, copy)
         && copy.Buckets.Keys.All(bucket => VersionOf(copy, bucket) <= cluster.Entries[EntryTag.MergedOptions, bucket].Version);
+
+    /// <summary>The bucket still has the merged options, and the copy has later ones of the same former cluster.</summary>
+    public static bool AreOutdated(ClusterState cluster, ClusterState copy, string bucket)
+    {
+        var merged = cluster.Entries[EntryTag.MergedOptions, bucket].Version;
+        return AreFrom(cluster, copy) && VersionOf(cluster, bucket) == merged && VersionOf(copy, bucket) > merged;
+    }
+
+    /// <returns>Null: no copy had options for the bucket.</returns>
+    public static ConflictMode? ConflictsOf(ClusterState cluster, string bucket) =>
+        cluster.Entries[EntryTag.MergedOptions, bucket].Value.Span is [var mode] ? (ConflictMode)mode : null;
+
+    private static bool AreFrom(ClusterState cluster, ClusterState copy) =>
+        cluster.Entries[EntryTag.MergedOptions, FormerId].Version == IdEntryOf(copy).Version;
 
     // An id can be 0, which is the version of a missing entry.
     private static TaggedEntry IdEntryOf(ClusterState copy) => new((ClusterId.Of(copy) ?? copy.Header.FoundingId) + 1);

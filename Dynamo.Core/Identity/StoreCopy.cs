@@ -31,11 +31,15 @@ internal static class StoreCopy
     public static string? WhyLosesSiblings(ClusterState copy, ClusterState cluster, BucketOptions defaults)
     {
         // The options of this cluster's own copy are only older, like those of a node that was down.
-        if (HaveSameId(copy, cluster) || MergedOptions.Cover(cluster, copy)) return null;
+        if (HaveSameId(copy, cluster)) return null;
+        var isCovered = MergedOptions.Cover(cluster, copy);
         foreach (var bucket in copy.BucketTable.Entries.Keys.Union(cluster.BucketTable.Entries.Keys))
         {
+            var mode = cluster.OptionsOf(bucket, defaults).Conflicts;
+            // A mode that was set after the init was never meant for the writes that only this copy has.
+            if (isCovered && mode == (MergedOptions.ConflictsOf(cluster, bucket) ?? defaults.Conflicts)) continue;
             var own = ConflictWords.Of(copy.OptionsOf(bucket, defaults).Conflicts);
-            var live = ConflictWords.Of(cluster.OptionsOf(bucket, defaults).Conflicts);
+            var live = ConflictWords.Of(mode);
             if (own == live) continue;
             return $"bucket {bucket} has the conflict mode {own} in its store and {live} in the cluster, so a join could drop "
                 + $"siblings. To join all the same, run 'dynamo admin bucket {bucket} --conflicts {own}'";

@@ -6,7 +6,7 @@ using Dynamo.Core.Patches;
 
 namespace Dynamo.Core.Identity;
 
-/// <summary>The TTL and N that a <see cref="ForeignDisk"/> had for a bucket without options. An operator decides on them.</summary>
+/// <summary>The options that a <see cref="ForeignDisk"/> had for a bucket whose options no operator has set. One decides on them.</summary>
 internal static class WithheldOptions
 {
     private const int MaxWarnings = 10;
@@ -17,21 +17,22 @@ internal static class WithheldOptions
         if (wanted == taken) return state;
         var flags = BucketOption.Fields.Where(option => option.Get(wanted) != option.Get(taken))
             .Select(option => FlagOf(option, option.Get(wanted)));
-        var version = state.Entries[EntryTag.WithheldOptions, bucket].Version + 1;
-        var entry = new TaggedEntry(version, Encoding.UTF8.GetBytes(string.Join(' ', flags)));
+        var entry = new TaggedEntry(VersionOf(state, bucket) + 1, Encoding.UTF8.GetBytes(string.Join(' ', flags)));
         return state.With(TaggedEntries.Empty.With(EntryTag.WithheldOptions, bucket, entry));
     }
 
     /// <summary>A warning for each of the first such buckets whose options no operator has set since.</summary>
     public static IEnumerable<string> Warnings(ClusterState state) => state.Entries.All(EntryTag.WithheldOptions)
-        .Where(bucket => state.BucketTable[bucket.Name].Entry is not { Version: > 0 })
+        .Where(bucket => VersionOf(state, bucket.Name) < bucket.Entry.Version)
         .Take(MaxWarnings)
         .Select(bucket => WarningOf(bucket.Name, Encoding.UTF8.GetString(bucket.Entry.Value.Span)));
+
+    private static long VersionOf(ClusterState state, string bucket) => state.BucketTable[bucket].Entry?.Version ?? 0;
 
     private static string FlagOf(FieldOption option, long value) =>
         option.Type == OptionType.Ttl && value == 0 ? $"--{option.Name} never" : $"--{option.Name} {option.Format(value)}";
 
     private static string WarningOf(string bucket, string flags) =>
-        $"bucket {bucket} had another TTL or N on a marked disk that has joined. To apply that, run "
+        $"bucket {bucket} had other options on a marked disk that has joined. To apply them, run "
         + $"'dynamo admin bucket {ShellQuoting.Quote(bucket)} {flags}'. Otherwise set the bucket's --ttl, which ends this warning";
 }

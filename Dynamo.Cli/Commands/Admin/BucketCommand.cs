@@ -66,7 +66,8 @@ internal static class BucketCommand
             JsonLine.Print(json => json.WriteFields(BucketDocument.Of(name, result, scope)));
             return;
         }
-        Print(name, result.Version, result.Options, result.State.IsLinearizable(name));
+        var hasOwnOptions = result.Version > 0 || result.State.Buckets.ContainsKey(name);
+        Print(name, hasOwnOptions ? result.Version : null, result.Options, result.State.IsLinearizable(name));
         if (patch.Values.ContainsKey("ttl")) Console.Out.WriteLine("existing values keep their expiry, also if they have none");
         foreach (var (option, value) in RegisterOption.InForce(result.State, name))
         {
@@ -77,9 +78,9 @@ internal static class BucketCommand
     }
 
     private static void Print(
-        string bucket, long version, BucketOptions options, bool isLinearizable) => Console.Out.WriteLine(
+        string bucket, long? version, BucketOptions options, bool isLinearizable) => Console.Out.WriteLine(
         $"bucket {TerminalText.Line(bucket)}: N {options.Quorum.N}, R {options.Quorum.R}, W {options.Quorum.W}, {Strict("PR", options.Quorum.PR)}{Strict("PW", options.Quorum.PW)}{Strict("DW", options.Quorum.DW)}{ConflictsOf(options, isLinearizable)}{Life(options.TtlMs)} "
-        + (version == 0 ? "(the defaults)" : $"(version {version})"));
+        + (version is null ? "(the defaults)" : $"(version {version})"));
 
     private static string ConflictsOf(BucketOptions options, bool isLinearizable) => isLinearizable
         ? "no siblings"

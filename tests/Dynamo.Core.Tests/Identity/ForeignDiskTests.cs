@@ -78,7 +78,7 @@ public sealed class ForeignDiskTests
         var rights = new AccessPolicy(Join(Disk.With(grants), cluster).Entries, "site").RightsOf(App)!;
 
         Assert.Equal(expected, Enum.GetValues<AccessRight>().LastOrDefault(right => rights.Allows(right, Bucket)));
-        Assert.True(rights.Allows(AccessRight.Write, "other"));
+        Assert.Equal(own != AccessRight.None, rights.Allows(AccessRight.Write, "other"));
     }
 
     [Fact]
@@ -118,6 +118,35 @@ public sealed class ForeignDiskTests
         Assert.Null(StoreCopy.WhyLosesSiblings(Disk, recovered, Defaults));
         Assert.NotNull(StoreCopy.WhyLosesSiblings(Patched(merged, Patch.With(Defaults), Late), recovered, Defaults));
         Assert.NotNull(StoreCopy.WhyLosesSiblings(Cluster, recovered, Defaults));
+    }
+
+    [Fact]
+    public void A_conflict_mode_that_was_set_after_init_keeps_an_original_disk_out()
+    {
+        var recovered = MergedOptions.Record(Disk, StoreCopy.WithId(Disk, 9));
+        recovered = Patched(recovered, Patch.With(Defaults with { Conflicts = ConflictMode.LastWriteWins }), Late);
+
+        Assert.NotNull(StoreCopy.WhyLosesSiblings(Disk, recovered, Defaults));
+    }
+
+    [Theory]
+    [InlineData(0, false, 0, 0)]
+    [InlineData(2 * HourMs, false, 2 * HourMs, 0)]
+    [InlineData(HourMs / 2, false, HourMs, 1)]
+    [InlineData(0, true, HourMs, 0)]
+    public void A_late_copy_lengthens_a_merged_TTL_unless_the_operator_has_changed_the_bucket(
+        long lateTtlMs, bool isChanged, long expectedMs, int warnings)
+    {
+        var hourly = Defaults with { TtlMs = HourMs };
+        var merged = Patched(Disk, Patch.With(hourly), Early);
+        var late = Patched(merged, Patch.With(Defaults with { TtlMs = lateTtlMs }, former: hourly), Late);
+        var recovered = MergedOptions.Record(merged, StoreCopy.WithId(merged, 9));
+        if (isChanged) recovered = Patched(recovered, Patch.With(hourly with { WarnSiblings = 7 }, former: hourly), Late);
+
+        var joined = Join(late, recovered);
+
+        Assert.Equal(expectedMs, joined.OptionsOf(Bucket, Defaults).TtlMs);
+        Assert.Equal(warnings, WithheldOptions.Warnings(joined).Count());
     }
 
     private static ClusterState Join(ClusterState disk, ClusterState cluster) =>
