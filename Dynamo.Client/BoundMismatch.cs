@@ -8,11 +8,14 @@ internal enum BoundFault
     /// <summary>The item is an encoded time, and the bound is none.</summary>
     NoTime,
 
-    /// <summary>The item is text that begins with an ISO date, and the bound does not begin like one.</summary>
+    /// <summary>The item is text that begins with a year and a month, and the bound does not begin like one.</summary>
     NoDate,
 
-    /// <summary>The bound is an encoded number or time, and the item is text.</summary>
+    /// <summary>The bound is an encoded number or time, and the item is a number or a date in plain text.</summary>
     PlainItems,
+
+    /// <summary>The bound is an encoded number or time, and would have other text deleted, such as "#profile".</summary>
+    TextInRange,
 }
 
 /// <summary>A bound that is not written in the encoding of the items' sort keys.</summary>
@@ -35,7 +38,8 @@ internal sealed record BoundMismatch(string Field, int Part, BoundFault Fault)
         {
             BoundFault.NoNumber => ("no encoded number", EncodeAs(SortType.Number, nameof(DynamoSortKey.FromNumber))),
             BoundFault.NoTime => ("no encoded time", EncodeAs(SortType.Time, nameof(DynamoSortKey.FromTime))),
-            BoundFault.NoDate => ("no date", "write it as they are written"),
+            BoundFault.NoDate => ("no date", "write it as they are written, and a year with its separator"),
+            BoundFault.TextInRange => ("an encoded number or time", $"add the other bound to keep them, or if all are text, use {asText}"),
             _ => ("an encoded number or time", $"they are text, so write it as they are written, with {asText}"),
         };
         return $"{subject} is {cause}, so it does not compare with {items}: {cure}";

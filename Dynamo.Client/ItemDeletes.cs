@@ -46,7 +46,7 @@ public static class ItemDeletes
         }
     }
 
-    /// <summary>Judges the bounds by the collection's first item, since wrong bounds may also select nothing.</summary>
+    /// <summary>Judges the bounds by the collection's first and last items, since wrong bounds may also select nothing.</summary>
     /// <exception cref="DynamoBadRequestException">A bound is in another encoding.</exception>
     internal static async Task JudgeBoundsAsync(
         IDynamoClient client, DynamoQuery query, RequestSettings settings, CancellationToken cancellation)
@@ -54,6 +54,11 @@ public static class ItemDeletes
         var first = await SortBounds.ReadSampleAsync(client, query, fromEnd: false, settings, cancellation)
             .ConfigureAwait(false);
         SortBounds.Require(query, first, isDelete: true);
+        if (first is null || query.BoundsAreText) return;
+        // Text such as "#profile" sorts before encoded items, and a plain bound would select only that.
+        var last = await SortBounds.ReadSampleAsync(client, query, fromEnd: true, settings, cancellation)
+            .ConfigureAwait(false);
+        SortBounds.Require(query, last, isDelete: false);
     }
 
     /// <returns>The number of items deleted.</returns>

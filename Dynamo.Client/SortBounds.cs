@@ -12,6 +12,7 @@ namespace Dynamo.Client;
 internal static partial class SortBounds
 {
     private const int YearLength = 4;
+    private const int MonthLength = 7;
     private const int DateLength = 10;
     private const string LeastTime = "0001-01-01T00:00:00.0000000Z";
 
@@ -63,14 +64,12 @@ internal static partial class SortBounds
         {
             if (IsNumber(item)) return FitsNumbers(bound) ? null : BoundFault.NoNumber;
             if (IsTime(item)) return FaultAgainstTimes(bound);
-            if (isDelete && IsDatedText(item) && !BeginsDate(bound.Text)) return BoundFault.NoDate;
+            if (isDelete && IsDatedText(item) && !BeginsDate(bound.Text, separator: item[YearLength])) return BoundFault.NoDate;
             if (!IsEncoded(bound)) return null;
             // Other text, such as "#profile", may lie beside encoded items. Only its deletion would be a mistake.
             var isPlainValue = IsDatedText(item) || SortKeyFormat.EncodeNumber(item) is not null;
-            var isRefused = isDelete
-                ? isPlainValue || query.ToRange().Contains(stored.Bytes.Span)
-                : isPlainValue && bound.Type is not null;
-            return isRefused ? BoundFault.PlainItems : null;
+            if (isPlainValue) return isDelete || bound.Type is not null ? BoundFault.PlainItems : null;
+            return isDelete && query.ToRange().Contains(stored.Bytes.Span) ? BoundFault.TextInRange : null;
         }
     }
 
@@ -115,9 +114,14 @@ internal static partial class SortBounds
     private static bool IsTime(string part) => part.Length == LeastTime.Length
         && DateTime.TryParseExact(part, SortKeyFormat.TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
 
-    private static bool IsDatedText(string part) => part.Length >= DateLength && BeginsDate(part);
+    private static bool IsDatedText(string part) =>
+        part.Length >= MonthLength && part[YearLength] is '-' or '/' && BeginsDate(part, separator: part[YearLength]);
 
-    private static bool BeginsDate(string part) => BeginsTime(part[..Math.Min(part.Length, DateLength)]);
+    private static bool BeginsDate(string part, char separator)
+    {
+        var date = part[..Math.Min(part.Length, DateLength)];
+        return (separator == '-' || !date.Contains('-')) && BeginsTime(date.Replace(separator, '-'));
+    }
 
     // A year needs its dash, since 3600 may be meant as seconds. Only the fraction may be cut within its digits:
     // 2030-1 is not meant as October.

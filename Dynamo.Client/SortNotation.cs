@@ -66,7 +66,8 @@ internal sealed record SortNotation(IReadOnlyList<SortType> Types, bool IsComman
     private DynamoSortKey? PastTuples(string field, IReadOnlyList<ReadOnlyMemory<byte>> parts)
     {
         if (KeyOf(field, parts, Types) is not { } key) return null;
-        return parts.Count < Types.Count ? new DynamoSortKey((byte[])[.. key.Bytes.Span, (byte)'!']) : key;
+        var mayHaveMoreParts = parts.Count < Types.Count || Types.ElementAtOrDefault(parts.Count - 1) is SortType.Number or SortType.Time;
+        return mayHaveMoreParts ? new DynamoSortKey((byte[])[.. key.Bytes.Span, (byte)'!']) : key;
     }
 
     private DynamoSortKey? KeyOf(string field, IReadOnlyList<ReadOnlyMemory<byte>> texts, IReadOnlyList<SortType> types)

@@ -61,6 +61,8 @@ public sealed class SortSyntaxTests
     [InlineData("--from 2030-01-31 --sort-type time", "2030-01-31", "with --sort-type text")]
     [InlineData("--to 10 --sort-type number", "2030-01-31T00:00:00.0000000Z", "with --sort-type time")]
     [InlineData("--to bob --to 15 --sort-type text --sort-type number", "bob 5", "part 2 of --to .*with --sort-type text")]
+    [InlineData("--from 2030-02 --sort-type time", "2030-01", "with --sort-type text")]
+    [InlineData("--from 2030-02 --sort-type time", "2030/01/05 09:30", "with --sort-type text")]
     [InlineData("--to 10 --sort-type number", "#profile", null)]
     [InlineData("--below 90d", "2030-01-31T09:30:00Z", null)]
     [InlineData("--to bob --to 15 --sort-type text --sort-type number", "bob p5005", null)]
@@ -79,6 +81,21 @@ public sealed class SortSyntaxTests
 
         if (advice is null) Assert.Null(refusal);
         else Assert.Matches(advice, refusal.Message);
+    }
+
+    [Theory]
+    [InlineData("--to 5", "p5005 x", true)]
+    [InlineData("--to 5", "p5005", true)]
+    [InlineData("--to 5", "p50051", false)]
+    [InlineData("--above 5", "p5005 x", false)]
+    [InlineData("--above 5", "p5005", false)]
+    [InlineData("--above 5", "p50051", true)]
+    public void A_number_as_a_bound_stands_for_all_tuples_that_begin_with_it(string bound, string stored, bool isSelected)
+    {
+        var range = new RangeOptions(new SortTypeOption(""));
+        var parsed = range.AddTo(new System.CommandLine.Command("query")).Parse($"{bound} --sort-type number");
+
+        Assert.Equal(isSelected, range.QueryOf(parsed, new DynamoKey("k")).ToRange().Contains(DynamoSortKey.FromText(stored).Bytes.Span));
     }
 
     [Fact]

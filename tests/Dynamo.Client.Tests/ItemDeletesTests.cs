@@ -83,6 +83,17 @@ public sealed class ItemDeletesTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task A_plain_number_does_not_delete_the_text_before_encoded_numbers()
+    {
+        foreach (var sort in new[] { "#profile", DynamoSortKey.FromNumber(5) })
+            await node.Client.OverwriteAsync(_key with { Sort = sort }, new byte[1]);
+
+        await Assert.ThrowsAsync<DynamoBadRequestException>(() => node.Client.DeleteItemsAsync(new(_key) { Below = "100" }));
+
+        Assert.Equal(2, await node.Client.QueryAsync(new(_key)).CountAsync());
+    }
+
+    [Fact]
     public async Task An_item_of_a_linearizable_bucket_that_has_changed_since_the_query_is_read_again()
     {
         var (client, script) = ScriptWithItems(1);

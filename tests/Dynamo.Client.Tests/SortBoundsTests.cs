@@ -20,7 +20,9 @@ public sealed class SortBoundsTests
     [InlineData("bob p5001", "carl")]
     [InlineData("2030-01-15", "2030-04")]
     [InlineData("2030-01-15T08:00:00Z", "2030-04-01T09:30+02:00")]
-    [InlineData("2030-01", "90d")]
+    [InlineData("2030-01", "2030-")]
+    [InlineData("2030/01/05 09:30", "2030/02")]
+    [InlineData("1234-56", "90d")]
     [InlineData("p1000", "q")]
     public void A_bound_fits_if_it_begins_the_encoding_or_the_items_have_none(string stored, string bound)
     {
@@ -58,13 +60,16 @@ public sealed class SortBoundsTests
     [Theory]
     [InlineData("2030-01-15", "90d", "NoDate")]
     [InlineData("2030-01-15", "3600", "NoDate")]
+    [InlineData("2030-01", "3600", "NoDate")]
+    [InlineData("2030/01/05 09:30", "3600", "NoDate")]
+    [InlineData("2030/01/05 09:30", "2030-02", "NoDate")]
     [InlineData("2030-01-15T08:00:00Z", "27", "NoDate")]
     [InlineData("2030-01-15 08:00", "Mon Apr  1 00:00:00 UTC 2030", "NoDate")]
     [InlineData("2030-01-15", Time, "PlainItems")]
     [InlineData("1893456000", Time, "PlainItems")]
     [InlineData("2893456000", Time, "PlainItems")]
     [InlineData("0100", "p50112", "PlainItems")]
-    [InlineData("#profile", Time, "PlainItems")]
+    [InlineData("#profile", Time, "TextInRange")]
     public void Text_refuses_only_a_delete(string stored, string bound, string fault)
     {
         var query = All with { Below = bound };
