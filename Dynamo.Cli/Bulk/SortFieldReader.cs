@@ -74,7 +74,12 @@ internal sealed partial class SortFieldReader(SortField sort, Action<string> war
         var isFirst = _firstText is null && _firstType is null or SortType.Text;
         // Numbers that are padded with zeros are in order as text too.
         if (isFirst && IsNumber(text) && !ZeroPadded().IsMatch(text)) throw NeedsType(text, SortType.Number);
-        if (IsTimeButNoPlainDate(text)) throw NeedsType(text, SortType.Time);
+        if (IsTimeButNoPlainDate(text))
+        {
+            // A title such as "May 2020" among other text must not stop the import halfway.
+            if (isFirst || PlainDate().IsMatch(_firstText ?? "") || text.Contains(':')) throw NeedsType(text, SortType.Time);
+            Report(text, "looks like a time, but is sorted as text like the records before it");
+        }
         if ((_firstText ??= text).Length != text.Length && _reported.Count == 0 && IsNumber(_firstText) && IsNumber(text))
             Report(text, "is sorted as text, so 10 comes before 9; to sort by value, pass --sort-type number");
         return DynamoSortKey.FromText(text);
@@ -147,10 +152,16 @@ internal sealed partial class SortFieldReader(SortField sort, Action<string> war
     [GeneratedRegex(@"\A[0-9]{4}-[0-9]{2}(-[0-9]{2})?\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex PlainDate();
 
-    // Times that need --time-format, such as 1/31/30 or 2030-01-31 09:30 EST.
+    // Times that need --time-format: 2030-01-31 09:30 EST, 1/31/30, 31-Jan-30, Thu Jan 31 and 9:30 AM.
     [GeneratedRegex(
-        @"\A\s*([0-9]{1,4}([-/.][0-9]{1,4}){2}[ T_,]+[0-9]{1,2}:[0-9]{2}|[0-9]{1,2}/[0-9]{1,2}/[0-9]{2}\s*\z)",
-        RegexOptions.ExplicitCapture, Timeout.Infinite)]
+        """
+        \A\s*( [0-9]{1,4}([-/.][0-9]{1,4}){2}[\ T_,]+[0-9]{1,2}:[0-9]{2}
+        | ([0-9]{1,2}/[0-9]{1,2}/|[0-9]{2}\.[0-9]{2}\.)[0-9]{2}\s*\z
+        | [0-9]{1,2}[-/][A-Za-z]{3}[-/][0-9]{2}
+        | (Mon|Tue|Wed|Thu|Fri|Sat|Sun),?\ [A-Z][a-z]{2}\ {1,2}[0-9]
+        | [0-9]{1,2}(:[0-9]{2}){1,2}\ ?[AaPp][Mm]\s*\z )
+        """,
+        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace, Timeout.Infinite)]
     private static partial Regex OtherTime();
 
     [GeneratedRegex(@"\A\s*-?[1-9][0-9]{0,2}\.[0-9]{3}\s*\z", RegexOptions.None, Timeout.Infinite)]

@@ -1,7 +1,7 @@
 namespace Dynamo.Cli.Input;
 
 /// <summary>A forward-only stream with look-ahead, so that formats can be detected in pipes too.</summary>
-internal sealed class PeekStream(Stream inner) : Stream
+internal class PeekStream(Stream inner) : Stream
 {
     private Memory<byte> _ahead;
     private long _position;
@@ -25,7 +25,7 @@ internal sealed class PeekStream(Stream inner) : Stream
         if (_ahead.Length >= count) return _ahead.Span[..count];
         var buffer = new byte[count];
         _ahead.CopyTo(buffer);
-        var read = inner.ReadAtLeast(buffer.AsSpan(_ahead.Length), count - _ahead.Length, throwOnEndOfStream: false);
+        var read = ReadInner(buffer.AsSpan(_ahead.Length), atLeast: count - _ahead.Length);
         _ahead = buffer.AsMemory(0, _ahead.Length + read);
         return _ahead.Span;
     }
@@ -36,7 +36,7 @@ internal sealed class PeekStream(Stream inner) : Stream
         var read = Math.Min(count, _ahead.Length);
         _ahead.Span[..read].CopyTo(buffer.AsSpan(offset));
         _ahead = _ahead[read..];
-        if (read == 0) read = inner.Read(buffer, offset, count);
+        if (read == 0 && count > 0) read = ReadInner(buffer.AsSpan(offset, count), atLeast: 1);
         _position += read;
         return read;
     }
@@ -50,6 +50,9 @@ internal sealed class PeekStream(Stream inner) : Stream
     public override void SetLength(long value) => throw new NotSupportedException();
 
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    /// <returns>Less than was asked for only at the end.</returns>
+    protected virtual int ReadInner(Span<byte> buffer, int atLeast) => inner.ReadAtLeast(buffer, atLeast, throwOnEndOfStream: false);
 
     protected override void Dispose(bool disposing)
     {

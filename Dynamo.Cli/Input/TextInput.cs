@@ -17,7 +17,7 @@ internal sealed class TextInput : IDisposable
         _length = source.CanSeek ? source.Length : 0;
         _raw = new PeekStream(source);
         _plain = Compression.OfContent(_raw.Peek(Compression.MagicBytes)) is { } format
-            ? new PeekStream(format.Decompress(_raw)) : _raw;
+            ? new CompressedInput(_raw, format) : _raw;
         Encoding = StrictText.EncodingOf(_plain.Peek(4), named);
         if (_plain.Peek(4).StartsWith(Encoding.Preamble)) _plain.ReadExactly(new byte[Encoding.Preamble.Length]);
         Reader = new StreamReader(_plain, Encoding, detectEncodingFromByteOrderMarks: false, 64 << 10);

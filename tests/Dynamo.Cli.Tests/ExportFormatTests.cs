@@ -122,10 +122,22 @@ public sealed class ExportFormatTests
         var file = await CompressedAsync(".zst", text);
 
         Assert.Equal(text + text, TextOf([.. file, .. file]));
+        Assert.Throws<InvalidDataException>(() => TextOf([.. file, .. file[..2]]));
         for (var length = Compression.MagicBytes; length < file.Length; length++)
             Assert.Throws<InvalidDataException>(() => TextOf(file[..length]));
         file[file.Length / 2] ^= 1;
         Assert.Throws<InvalidDataException>(() => TextOf(file));
+    }
+
+    [Theory]
+    [InlineData(".zst")]
+    [InlineData(".gz")]
+    public async Task A_damaged_second_frame_is_not_taken_for_the_end(string extension)
+    {
+        var file = await CompressedAsync(extension, "line\n");
+
+        Assert.Equal("line\nline\n", TextOf([.. file, .. file]));
+        Assert.Throws<InvalidDataException>(() => TextOf([.. file, 0xFF, .. file[1..]]));
     }
 
     private static async Task<byte[]> CompressedAsync(string extension, string text)
