@@ -10,36 +10,49 @@ const UPDATE_ATTEMPTS = 20;
 // Asks for a key's values in a wrapper.
 const ACCEPT = 'application/vnd.dynamo.key+json';
 
-/** A fraction with more digits than a number has. It computes like the nearest number, and is stored unchanged. */
-class LongFraction extends Number {
-  #source;
-  constructor(source) { super(source); this.#source = source; }
-  toString() { return this.#source; }
-  toJSON() { return JSON.rawJSON(this.#source); }
+/** Like JSON.parse, but an integer above 2^53 becomes a BigInt. */
+const parse = json => JSON.parse(json, (_, value, { source }) =>
+  typeof value === 'number' && !Number.isSafeInteger(value) && /^-?\d+$/.test(source) ? BigInt(source) : value);
+
+/** Like JSON.stringify, but the replacer gets each value's whole path. */
+function stringifyByPath(document, replace) {
+  const paths = new Map();
+  return JSON.stringify(document, function (name, value) {
+    const path = `${paths.get(this) ?? ''}/${JSON.stringify(name)}`;
+    if (typeof value === 'object') paths.set(value, path);
+    return replace(path, value);
+  });
 }
 
 const digitsOf = number => String(number).replace(/e.*|\D/gi, '').replace(/^0+|0+$/g, '');
 
-/** Like JSON.parse, but rounds no number. A spelling such as 1.50 is noted for stringify. */
-const parse = (json, spellings) => JSON.parse(json, (name, value, { source }) => {
-  if (typeof value !== 'number') return value;
-  if (!Number.isSafeInteger(value) && /^-?\d+$/.test(source)) return BigInt(source);
-  if (digitsOf(value) !== digitsOf(source)) return new LongFraction(source);
-  spellings?.set(`${name}:${value}`, source);
-  return value;
-});
+/** The stored text of each number by its path. A fraction that a double rounds is also found by its value, if it moves. */
+function spellingsIn(values = []) {
+  const spellings = new Map();
+  for (const json of values) {
+    const raw = JSON.parse(json, (_, value, { source }) => (typeof value === 'number' ? JSON.rawJSON(source) : value));
+    stringifyByPath(raw, (path, value) => {
+      if (!JSON.isRawJSON(value)) return value;
+      const number = Number(value.rawJSON);
+      spellings.set(path, value);
+      if (digitsOf(number) !== digitsOf(value.rawJSON) && /[.e]/i.test(value.rawJSON)) spellings.set(number, value);
+      return value;
+    });
+  }
+  return spellings;
+}
 
-const stringify = (document, spellings) => JSON.stringify(document, (name, value) => {
+const stringify = (document, spellings = new Map()) => stringifyByPath(document, (path, value) => {
   if (typeof value === 'bigint') return JSON.rawJSON(value);
-  const source = typeof value === 'number' && spellings?.get(`${name}:${value}`);
-  return source ? JSON.rawJSON(source) : value;
+  if (typeof value !== 'number') return value;
+  const stored = spellings.get(path);
+  return Object.is(Number(stored?.rawJSON), value) ? stored ?? value : spellings.get(value) ?? value;
 });
 
-const siblingsOf = (document, spellings) =>
-  (document.values ?? []).map(value => parse(value, spellings)).concat(document.data ?? []);
+const siblingsOf = document => (document.values ?? []).map(parse).concat(document.data ?? []);
 
 /** An array repeats its parameter, as the parts of a tuple need. */
-const queryOf = (options = {}) => new URLSearchParams(Object.entries(options).flatMap(([name, value]) =>
+const queryOf = options => new URLSearchParams(Object.entries(options ?? {}).flatMap(([name, value]) =>
   [value].flat().map(part => [name, part instanceof Date ? part.toISOString() : part])));
 
 /** Not fetch, which takes the key ".." for a path, and whose HTTP/2 lets one request fail all others. */
@@ -83,8 +96,8 @@ export class Bucket {
     const readOptions = Object.fromEntries(Object.entries(options).filter(([name]) => READ_OPTIONS.includes(name)));
     for (let attempt = 1; ; attempt++) {
       const { document, response } = await this.#read(key, { ...readOptions, 'allow-stale': false });
-      const spellings = new Map();
-      const siblings = siblingsOf(document, spellings);
+      const spellings = spellingsIn(document.values);
+      const siblings = siblingsOf(document);
       const headers = siblings.length > 0 ? { 'If-Match': response.headers.etag } : { 'If-None-Match': '*' };
       const value = await change(siblings);
       try {
@@ -151,7 +164,7 @@ export class Bucket {
         if (!value) return;
         const lines = (rest + value).split('\n');
         rest = lines.pop();
-        yield* lines.map(line => parse(line));
+        yield* lines.map(parse);
       }
     } finally {
       abort();

@@ -138,8 +138,13 @@ class Bucket:
 class _StoredFloat(float):
     """A float that keeps the digits with which it was stored."""
 
-    def __init__(self, text):
-        self.text = text
+    text = None
+
+    @classmethod
+    def parse(cls, text):
+        number = cls(text)
+        number.text = text
+        return number
 
 
 def _parameter(option):
@@ -148,13 +153,13 @@ def _parameter(option):
 
 
 def _siblings(document):
-    values = [json.loads(value, parse_float=_StoredFloat) for value in document.get("values", [])]
+    values = [json.loads(value, parse_float=_StoredFloat.parse) for value in document.get("values", [])]
     return values + document.get("data", [])
 
 
 def _dumps(value):
     """Like json.dumps, which would round a stored number."""
-    if isinstance(value, _StoredFloat):
+    if isinstance(value, _StoredFloat) and value.text:
         return value.text
     if isinstance(value, dict):
         names = (json.dumps(name if isinstance(name, str) else json.dumps(name)) for name in value)

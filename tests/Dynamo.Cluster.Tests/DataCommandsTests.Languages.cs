@@ -14,10 +14,12 @@ public sealed partial class DataCommandsTests
 
     [PythonFact]
     public Task The_Python_client_keeps_the_numbers_that_an_update_leaves() => UpdateAsync("python3", "python/dynamo.py", """
-        import copy, sys
+        import copy, statistics, sys
         from dynamo import Bucket
         users = Bucket([sys.argv[1]], sys.argv[2])
         users.update("..", lambda siblings: {**copy.deepcopy(siblings[0]), "visits": siblings[0]["visits"] + 1})
+        users.put("mean", statistics.mean(users.get("..")[0]["x"]))
+        assert users.get("mean") == [1.5]
         """);
 
     [NodeJsFact]
@@ -30,7 +32,7 @@ public sealed partial class DataCommandsTests
     private async Task UpdateAsync(string interpreter, string client, string program, [CallerFilePath] string here = "")
     {
         const string Numbers = """
-            "ids":[1886567530496512347,1886567530496512348],"rate":0.123456789012345678901,"price":19.90,"mass":1e400
+            "ids":[1886567530496512347,1886567530496512348],"rate":0.123456789012345678901,"price":19.90,"mass":1e400,"n":[1,2],"x":[1.0,2.0]
             """;
         var (root, node) = (Path.GetFullPath($"{here}/../../.."), await nodes.Cli.HttpAsync());
         var file = Path.Combine(nodes.Cli.Folder, $"update{Path.GetExtension(client)}");
