@@ -14,14 +14,13 @@ internal static class RespelledNames
     {
         if (KeepsAllNamesInOrder(stored, written)) return null;
         var writtenFields = FieldsIn(written);
-        var spellings = writtenFields.Select(field => field.Name).Distinct()
-            .ToLookup(name => name, StringComparer.OrdinalIgnoreCase);
+        var spellings = writtenFields.ToLookup(field => field.Name, StringComparer.OrdinalIgnoreCase);
         HashSet<Field>? rewrittenFields = null;
         foreach (var lost in FieldsIn(stored).Except(writtenFields))
         {
-            if (spellings[lost.Name].FirstOrDefault(name => name != lost.Name) is not { } respelled) continue;
+            if (spellings[lost.Name].FirstOrDefault(field => field.Parent == lost.Parent) is not { } respelled) continue;
             rewrittenFields ??= FieldsIn(rewrite());
-            if (!rewrittenFields.Contains(lost)) return (lost.Name, respelled);
+            if (!rewrittenFields.Contains(lost)) return (lost.Name, respelled.Name);
         }
         return null;
     }

@@ -43,6 +43,14 @@ public sealed class RespelledNameTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public void An_omitted_null_is_not_respelled_by_a_name_in_another_object()
+    {
+        var written = """{"tags":{"Owner":1}}"""u8.ToArray();
+
+        Assert.Null(Typed.DocumentJson.RespelledNames.FirstIn("""{"owner":null,"tags":{"Owner":1}}"""u8, written, () => written));
+    }
+
+    [Fact]
     public async Task A_codec_for_a_migration_respells()
     {
         await UpdateAsync("""{"Email":"a"}""", Visit, DynamoCodec.Document<User>().AllowRespelling());
