@@ -21,7 +21,7 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
 {
     // The records that a lookup reads at once.
     private const int MaxBatchBytes = 2 << 20, MaxBatchRecords = 500;
-    private const int UnreadableEntriesPerPage = 20;
+    private const int FirstUnreadableEntries = 20;
 
     private readonly EntryChecks _checks = new(client, definition);
     private readonly CoordinatorStates _states = new(client, definition.Site);
@@ -122,16 +122,19 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
         object? party = null)
     {
         var store = await IndexStore.OpenAsync(client, definition, stop, party).ConfigureAwait(false);
-        var query = entries(store.Layout) with { Limit = UnreadableEntriesPerPage };
+        var query = entries(store.Layout) with { Limit = FirstUnreadableEntries };
         for (var token = ""; token is not null;)
         {
             var page = await client.QueryPageAsync(query, token, store.Majority, stop).ConfigureAwait(false);
             var matches = await _checks.MatchAsync(store, [.. page.Items], expectsDead: false).ConfigureAwait(false);
             if (matches.Values.FirstOrDefault(isWanted) is { } record) return record;
             token = page.Next;
+            query = query with { Limit = BatchSize(store.LargestRecord) };
         }
         return null;
     }
+
+    private static int BatchSize(int recordBytes) => Math.Clamp(MaxBatchBytes / Math.Max(1, recordBytes), 1, MaxBatchRecords);
 
     // The coordinator may know of a fill or a drop that the client's directory lacks.
     private async Task ConfirmAsync(IndexStore store, QueryPage entries, CancellationToken stop)
@@ -164,7 +167,7 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
         var used = 0;
         while (used < entries.Count && page.Room > 0)
         {
-            DynamoItem[] batch = [.. entries.Skip(used).Take(Math.Clamp(MaxBatchBytes / _recordBytes, 1, MaxBatchRecords))];
+            DynamoItem[] batch = [.. entries.Skip(used).Take(BatchSize(_recordBytes))];
             var matches = await _checks.MatchAsync(store, batch, expectsDead: page.Skipped > page.Found)
                 .ConfigureAwait(false);
             if (store.LargestRecord > 0) _recordBytes = store.LargestRecord;
