@@ -114,21 +114,14 @@ public sealed partial class DynamoClient
             .ThenBy(member => !_options.Contacts.Contains(member.Address));
         foreach (var member in members.TakeWhile(_ => Now < deadline))
         {
-            try
-            {
-                var response = await _system.AskFromOutside<IWireMessage>(
-                    NodePaths.GossiperAt(_system, member.Address), new DirectoryRequest(known.StateHash),
-                    _options.AttemptTimeout, cancellation).ConfigureAwait(false);
-                var directory = response as ClusterDirectory ?? known;
-                if (directory.ClusterName != known.ClusterName) continue;
-                var state = directory.State;
-                // Commands do not wait for a node that has left, so its state may lack their changes.
-                if (!state.Ring.To.IsNone && !state.IsGone(member.Id)) return state;
-            }
-            catch (AskTimeoutException)
-            {
-                // The next member may respond.
-            }
+            var response = await _system.AskFromOutside<IWireMessage>(
+                NodePaths.GossiperAt(_system, member.Address), new DirectoryRequest(known.StateHash),
+                _options.AttemptTimeout, cancellation).OrNullOnTimeout().ConfigureAwait(false);
+            var directory = response as ClusterDirectory ?? known;
+            if (response is null || directory.ClusterName != known.ClusterName) continue;
+            var state = directory.State;
+            // Commands do not wait for a node that has left, so its state may lack their changes.
+            if (!state.Ring.To.IsNone && !state.IsGone(member.Id)) return state;
         }
         throw known.State.Ring.To.IsNone ? Admin.NodeQuestions.NotFormed(known) : NoAnswer(_options.Contacts, Timeout);
     }
@@ -155,17 +148,10 @@ public sealed partial class DynamoClient
     /// <returns>The slices that have all earlier writes; none: the member has none, is behind, or has not responded.</returns>
     internal async Task<SliceSet> CatchUpSlicesAsync(Member member, SlicesCatchUp request, CancellationToken cancellation)
     {
-        try
-        {
-            var response = await _system.AskFromOutside<IWireMessage>(
-                NodePaths.Of(_system, member.Id, member.Address, NodePaths.Indexes), request,
-                SlicesCatchUp.MaxWait + _options.AttemptTimeout, cancellation).ConfigureAwait(false);
-            return (response as SlicesCaughtUp)?.Slices ?? default;
-        }
-        catch (AskTimeoutException)
-        {
-            return default;
-        }
+        var response = await _system.AskFromOutside<IWireMessage>(
+            NodePaths.Of(_system, member.Id, member.Address, NodePaths.Indexes), request,
+            SlicesCatchUp.MaxWait + _options.AttemptTimeout, cancellation).OrNullOnTimeout().ConfigureAwait(false);
+        return (response as SlicesCaughtUp)?.Slices ?? default;
     }
 
     private FeedMembers MembersOf(CompletionQueue? site, CancellationToken stop, object? party = null)
