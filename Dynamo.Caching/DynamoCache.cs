@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using Dynamo.Client;
+using Dynamo.Client.Timing;
+using Dynamo.Client.Turns;
 using Microsoft.Extensions.Caching.Distributed;
 
 namespace Dynamo.Caching;

@@ -3,6 +3,7 @@ using System.Text;
 using System.Xml;
 using System.Xml.Linq;
 using Dynamo.Client;
+using Dynamo.Client.Timing;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 
 namespace Dynamo.Caching;

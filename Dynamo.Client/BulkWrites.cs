@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Timing;
 
 namespace Dynamo.Client;
 

@@ -1,4 +1,5 @@
 using Dynamo.Client.Proxy;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Client;

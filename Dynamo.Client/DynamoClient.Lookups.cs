@@ -6,7 +6,7 @@ namespace Dynamo.Client;
 
 public sealed partial class DynamoClient
 {
-    internal ConcurrentDictionary<(CompletionQueue Site, string Bucket, string Index), OpenGeneration> OpenGenerations { get; } = [];
+    internal ConcurrentDictionary<(SiteConnection Site, string Bucket, string Index), OpenGeneration> OpenGenerations { get; } = [];
 
     /// <summary>Reads one page of a lookup in a declared index.</summary>
     /// <inheritdoc cref="IDynamoClient.FindPageAsync" path="/param"/>

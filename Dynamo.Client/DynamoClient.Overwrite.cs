@@ -1,4 +1,6 @@
 using Dynamo.Client.Proxy;
+using Dynamo.Client.Timing;
+using Dynamo.Client.Turns;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 

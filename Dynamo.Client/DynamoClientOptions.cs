@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Configuration;
+using Dynamo.Client.Startup;
 using Dynamo.Core.Membership;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;

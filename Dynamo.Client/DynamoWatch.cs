@@ -29,7 +29,7 @@ public sealed record DynamoWatch(string Bucket)
     internal Core.Feeds.SliceSet? Slices { get; init; }
 
     /// <inheritdoc cref="Proxy.LibrarySettings.InSite"/>
-    internal Proxy.CompletionQueue? InSite { get; init; }
+    internal Proxy.SiteConnection? InSite { get; init; }
 
     internal const int BytesPerRemembered = Core.Feeds.RecentEvents.EntryBytes;
 }

@@ -1,4 +1,7 @@
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Paging;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Bulk;

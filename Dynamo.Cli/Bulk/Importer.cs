@@ -1,6 +1,8 @@
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Timing;
 
 namespace Dynamo.Cli.Bulk;
 

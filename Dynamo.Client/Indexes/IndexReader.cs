@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
+using Dynamo.Client.Paging;
 using Dynamo.Client.Proxy;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;

@@ -1,5 +1,8 @@
 using System.Text;
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Paging;
 using Dynamo.Client.Proxy;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;

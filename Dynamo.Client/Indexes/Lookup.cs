@@ -1,3 +1,4 @@
+using Dynamo.Client.Timing;
 using Dynamo.Core.Errors;
 
 namespace Dynamo.Client.Indexes;

@@ -1,4 +1,5 @@
 using Dynamo.Client.Proxy;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
@@ -25,7 +26,7 @@ internal sealed class OpenGeneration : OpenIndex
     public FieldDefinition Definition { get; }
 
     /// <returns>Null: the index was never declared, or is dropped.</returns>
-    public static OpenGeneration? Of(DynamoClient client, CompletionQueue site, ClusterState state, string bucket, string name)
+    public static OpenGeneration? Of(DynamoClient client, SiteConnection site, ClusterState state, string bucket, string name)
     {
         var generation = IndexGeneration.Of(state, bucket, name);
         if (!client.OpenGenerations.TryGetValue((site, bucket, name), out var open) || open._founding != state.Header.FoundingId

@@ -1,3 +1,4 @@
+using Dynamo.Client.Timing;
 using Dynamo.Client.Typed;
 
 namespace Dynamo.Client.Leases;

@@ -1,4 +1,5 @@
 using Dynamo.Client.Leases;
+using Dynamo.Client.Timing;
 using Dynamo.Client.Typed;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Feeds;

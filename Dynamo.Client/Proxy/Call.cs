@@ -1,3 +1,4 @@
+using Dynamo.Client.Bulk;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;

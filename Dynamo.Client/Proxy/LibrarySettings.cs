@@ -18,7 +18,7 @@ internal readonly record struct LibrarySettings
     public bool StaysInFirstSite { get; init; }
 
     /// <summary>The site that gets this request. Null: the first site.</summary>
-    public CompletionQueue? InSite { get; init; }
+    public SiteConnection? InSite { get; init; }
 
     /// <summary>On whose behalf the request is made. Parties get fair shares of the client.</summary>
     public object? Party { get; init; }

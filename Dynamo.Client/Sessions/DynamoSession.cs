@@ -1,4 +1,5 @@
 using Dynamo.Client.DataTypes;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Sessions;
 using Dynamo.Core.Versioning;

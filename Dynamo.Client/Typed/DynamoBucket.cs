@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Dynamo.Client.Bulk;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
 

@@ -1,3 +1,4 @@
+using Dynamo.Client.Timing;
 using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Typed;

@@ -1,3 +1,5 @@
+using Dynamo.Client.Turns;
+
 namespace Dynamo.Client.Typed;
 
 /// <summary>One run of an update, from its call to its outcome.</summary>

@@ -1,3 +1,6 @@
+using Dynamo.Client.Timing;
+using Dynamo.Client.Turns;
+
 namespace Dynamo.Client.Typed;
 
 /// <summary>One get of a key, the changes of one or more updates in order, and one conditional put.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Errors;

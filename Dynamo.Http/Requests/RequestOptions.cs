@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Buckets;
 using Dynamo.Http.Errors;
 using Dynamo.Http.Routing;

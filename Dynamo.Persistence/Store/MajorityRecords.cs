@@ -2,6 +2,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Client;
+using Dynamo.Client.Timing;
 using Dynamo.Persistence.Format;
 using Dynamo.Protocol;
 

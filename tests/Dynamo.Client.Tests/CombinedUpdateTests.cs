@@ -1,3 +1,4 @@
+using Dynamo.Client.Turns;
 using Dynamo.Client.Typed;
 using Dynamo.Cluster.Tests;
 

@@ -1,4 +1,6 @@
 using System.Text;
+using Dynamo.Client.Timing;
+using Dynamo.Client.Turns;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Client.Tests;

@@ -1,4 +1,6 @@
 using Akka.Actor;
+using Dynamo.Client.Timing;
+using Dynamo.Client.Turns;
 using Dynamo.Protocol;
 using Dynamo.Tests.Support;
 
