@@ -7,7 +7,7 @@ using Dynamo.Host;
 namespace Dynamo.Cli.Local;
 
 /// <summary>Starts and stops the host processes of a local cluster.</summary>
-internal static partial class NodeProcesses
+internal static class NodeProcesses
 {
     private const string HostSays = "dynamo-host: ";
 
@@ -29,7 +29,8 @@ internal static partial class NodeProcesses
         // As for the check of its configuration: files are found from there, wherever 'dynamo up' is started next time.
         info.WorkingDirectory = Path.GetFullPath(folder.Path);
         if (engine == "memory") info.Environment.TryAdd(OldFrom, OldFromBytes);
-        StandardHandles.HideFromChildren();
+        // Or the node would hold open the pipe of a script that reads this program's output.
+        info.InheritedHandles = [];
         try
         {
             using var process = Process.Start(info) ?? throw new FailedException($"node {node.Name}: its process did not start");
@@ -203,10 +204,7 @@ internal static partial class NodeProcesses
 
     public static void Terminate(Process process)
     {
-        if (!OperatingSystem.IsWindows()) _ = Kill(process.Id, 15);
+        if (!OperatingSystem.IsWindows()) _ = process.Signal(PosixSignal.SIGTERM);
         else if (!StopPipe.TrySignal(process.Id)) process.Kill();
     }
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int pid, int signal);
 }
