@@ -28,7 +28,6 @@ public abstract record DynamoData
         DataView.Register(var value) => new RegisterData(value),
         DataView.Flag(var isOn) => new FlagData(isOn),
         DataView.Map map => MapOf(map),
-        _ => throw new NotSupportedException($"{view} is not a known data type"),
     };
 
     private static MapData MapOf(DataView.Map map)

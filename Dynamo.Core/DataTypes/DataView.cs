@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Dynamo.Core.DataTypes;
 
 /// <summary>What a reader sees of a value of one of the data types.</summary>
-internal abstract record DataView
+internal closed record DataView
 {
     private DataView()
     {

@@ -13,7 +13,7 @@ internal readonly record struct StoreFacts(StoreId Id, StoreGaps Gaps, bool IsVo
 /// <summary>
 /// An input of <see cref="StoreLifecycle"/>. Each comes with a cluster state, by default the node's own.
 /// </summary>
-internal abstract record StoreEvent
+internal closed record StoreEvent
 {
     /// <summary>The node is about to gossip for the first time.</summary>
     public sealed record Opened : StoreEvent;

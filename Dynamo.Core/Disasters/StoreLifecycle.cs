@@ -77,7 +77,6 @@ internal sealed record StoreLifecycle(NodeId Self, ClusterState Saved, AnswerLog
         StoreEvent.Answered answered => new(this with { Answers = answered.Answers }, state),
         StoreEvent.RollbackWriteEnded { HasSucceeded: true } => new(this with { IsWritingRollback = false }, state),
         StoreEvent.RollbackWriteEnded => new(this, state, StoreEffect.MarkRolledBack),
-        _ => throw new ArgumentOutOfRangeException(nameof(e)),
     };
 
     /// <summary>
