@@ -41,16 +41,18 @@ public sealed class CodecTests
 
     // As many as fit a frame: if each sibling were looked for among all writes, this would take minutes.
     [Fact]
-    public void A_set_of_very_many_siblings_is_read_in_no_time()
+    public void A_set_of_very_many_siblings_is_read_without_a_search_for_each()
     {
         const int Siblings = 400_000;
+        // A search for each sibling makes 80 billion comparisons. The time also counts the tests that run beside this one.
+        const double MaxCpuSeconds = 20;
         var writer = new ByteWriter();
         Dot[] dots = [.. Enumerable.Range(1, Siblings).Select(i => new Dot(new Tenure(new StoreId((ulong)i), i), 1 + (i % 2)))];
         VersionCodec.Write(writer, new VersionSet(CausalContext.Of(dots.Where(d => d.Count == 1), dots.Where(d => d.Count == 2).Select(d => new DotRun(d.Tenure, 2, 3))), [.. dots.Select(d => new Sibling(d, default, true, 0, 0))]));
         var start = Environment.CpuUsage.TotalTime;
         var reader = new ByteReader(writer.ToArray());
         Assert.Equal(Siblings, VersionCodec.ReadVersionSet(ref reader).Siblings.Length);
-        Assert.InRange((Environment.CpuUsage.TotalTime - start).TotalSeconds, 0, 120);
+        Assert.InRange((Environment.CpuUsage.TotalTime - start).TotalSeconds, 0, MaxCpuSeconds);
     }
 
     [Fact]
@@ -65,6 +67,8 @@ public sealed class CodecTests
         Assert.NotEqual(VersionCodec.Digest(key, replicas[0]), VersionCodec.Digest(key, replicas[1]));
         Assert.NotEqual(VersionCodec.Digest(key, replicas[0]), VersionCodec.Digest(StorageKey.Of("l"), replicas[0]));
         Assert.Equal(0UL, VersionCodec.Digest(key, VersionSet.Empty));
+        var otherValues = new VersionSet(replicas[0].Clock, [.. replicas[0].Siblings.Select(s => s with { Value = "other"u8.ToArray() })]);
+        Assert.Equal(VersionCodec.Digest(key, replicas[0]), VersionCodec.Digest(key, otherValues));
     }
 
     private static void ReadAll(byte[] bytes)
