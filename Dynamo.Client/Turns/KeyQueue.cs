@@ -29,7 +29,7 @@ internal sealed class KeyQueue
     }
 
     /// <summary>Takes out an operation that was cancelled, or has waited for too long.</summary>
-    /// <returns>False: it runs or has ended, or must wait for the write that has it.</returns>
+    /// <returns>False: it runs or has ended, or must wait for the write that has it. A round lets it go at its end.</returns>
     public bool TryLeave(Turn turn, bool isCancelled)
     {
         turn.WantsToLeave |= turn.State == TurnState.Taken;

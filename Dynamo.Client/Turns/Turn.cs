@@ -16,7 +16,7 @@ internal enum TurnState
     Ended,
 }
 
-/// <summary>One operation's place in a <see cref="KeyQueue"/>. Only that queue changes it.</summary>
+/// <summary>One operation's place in a <see cref="KeyQueue"/>. Only that queue changes its state.</summary>
 /// <param name="kind">Operations of an equal kind may share a write. Null: this one shares none.</param>
 internal abstract class Turn(object? kind)
 {

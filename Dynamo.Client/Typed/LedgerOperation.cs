@@ -11,9 +11,6 @@ internal sealed class LedgerOperation<T, TLine>(
     // The collection that the last get of the document has named.
     private LedgerLines<TLine> _lines = null!;
 
-    // The pending lines that the last round has written, or why it could not.
-    private DynamoResult<HashSet<string>> _written = null!;
-
     // What the last get of the document, and the get of the line after it, have shown of the id.
     private bool _isInLog;
     private PendingLine? _pending;
@@ -43,10 +40,12 @@ internal sealed class LedgerOperation<T, TLine>(
 
     public override async Task PrepareAsync(UpdateRound<T> round)
     {
+        var isFirst = round.Ledger is null;
         var shared = round.Ledger ??= ledger.BeginRound(round);
         _lines = ledger.LinesOf(shared.Log);
         var asking = AskForLineAsync(shared, round.Turn);
-        _written = await DynamoResult.OfAsync(shared.Written).ConfigureAwait(false);
+        // A second await of this task would continue on the thread pool, whose threads blocked callers may all hold.
+        if (isFirst) await ((Task)shared.Written).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await asking.ConfigureAwait(false);
     }
 
@@ -65,7 +64,7 @@ internal sealed class LedgerOperation<T, TLine>(
         var (document, line) = change(current.Value);
         if (!isSameRequest(line))
             throw new InvalidOperationException($"isSameRequest rejects the line that the change of the operation {id} has made");
-        if (round.Changes == 0) log = log.Without(_written.OrThrow());
+        if (round.Changes == 0) log = log.Without(round.Ledger.Written.GetAwaiter().GetResult());
         _line = line;
         return Prepare(round, document, log.With(_lines.Encoded(id, line)), ledger.Member);
     }
@@ -89,5 +88,5 @@ internal sealed class LedgerOperation<T, TLine>(
 /// <summary>What the operations of one round share, whatever the types of their lines.</summary>
 /// <param name="Log">The log that the round has read, or that of a new ledger.</param>
 /// <param name="HadLog">False: the document is missing, or has no log in either format.</param>
-/// <param name="Written">Gives the ids of the log's lines that the round has written.</param>
+/// <param name="Written">Gives the ids of the log's lines that the round has written. It ends before any operation decides.</param>
 internal sealed record LedgerRound(LedgerLog Log, bool HadLog, Task<HashSet<string>> Written);
