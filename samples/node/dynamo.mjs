@@ -26,7 +26,10 @@ function stringifyByPath(document, replace) {
 
 const digitsOf = number => String(number).replace(/e.*|\D/gi, '').replace(/^0+|0+$/g, '');
 
-/** The stored text of each number by its path. A fraction that a double rounds is also found by its value, if it moves. */
+/** Finds a fraction that a double rounds also after it has moved within its array. */
+const movableKey = (path, number) => `${path.replace(/\/"\d+"/g, '')}=${number}`;
+
+/** The stored text of each number, by its path. */
 function spellingsIn(values = []) {
   const spellings = new Map();
   for (const json of values) {
@@ -35,7 +38,8 @@ function spellingsIn(values = []) {
       if (!JSON.isRawJSON(value)) return value;
       const number = Number(value.rawJSON);
       spellings.set(path, value);
-      if (digitsOf(number) !== digitsOf(value.rawJSON) && /[.e]/i.test(value.rawJSON)) spellings.set(number, value);
+      const isRounded = /[.e]/i.test(value.rawJSON) && digitsOf(number) !== digitsOf(value.rawJSON);
+      if (isRounded) spellings.set(movableKey(path, number), value);
       return value;
     });
   }
@@ -46,7 +50,8 @@ const stringify = (document, spellings = new Map()) => stringifyByPath(document,
   if (typeof value === 'bigint') return JSON.rawJSON(value);
   if (typeof value !== 'number') return value;
   const stored = spellings.get(path);
-  return Object.is(Number(stored?.rawJSON), value) ? stored ?? value : spellings.get(value) ?? value;
+  if (stored && Object.is(Number(stored.rawJSON), value)) return stored;
+  return spellings.get(movableKey(path, value)) ?? value;
 });
 
 const siblingsOf = document => (document.values ?? []).map(parse).concat(document.data ?? []);

@@ -32,7 +32,8 @@ public sealed partial class DataCommandsTests
     private async Task UpdateAsync(string interpreter, string client, string program, [CallerFilePath] string here = "")
     {
         const string Numbers = """
-            "ids":[1886567530496512347,1886567530496512348],"rate":0.123456789012345678901,"price":19.90,"mass":1e400,"n":[1,2],"x":[1.0,2.0]
+            "ids":[1886567530496512347,1886567530496512348],"rate":0.123456789012345678901,"price":19.90,"mass":1e400,
+            "n":[1,2],"x":[1.0,2.0],"share":0.9999999999999999999999999999
             """;
         var (root, node) = (Path.GetFullPath($"{here}/../../.."), await nodes.Cli.HttpAsync());
         var file = Path.Combine(nodes.Cli.Folder, $"update{Path.GetExtension(client)}");
@@ -47,7 +48,7 @@ public sealed partial class DataCommandsTests
             """);
 
         Assert.True(ran.Status == 0, ran.Errors);
-        Assert.Equal($$"""{{{Numbers}},"visits":1}""", ran.Output);
+        Assert.Equal($$"""{{{Numbers.ReplaceLineEndings("")}},"visits":1}""", ran.Output);
     }
 
     private async Task RunTourAsync(string language, string interpreter, string client, [CallerFilePath] string here = "")
