@@ -77,7 +77,7 @@ internal sealed class ForeignDisk(ClusterState disk, NodeId self, string site, B
         if (taken.TtlMs != 0 && (theirs.TtlMs == 0 || theirs.TtlMs > taken.TtlMs))
         {
             taken = taken with { TtlMs = theirs.TtlMs };
-            state = state.With(bucket, new BucketEntry(own.Version + 1, taken));
+            state = MergedOptions.Amend(state, bucket, taken);
         }
         var wanted = state.IsLinearizable(bucket) ? theirs with { Quorum = taken.Quorum } : theirs;
         return WithheldOptions.Record(state, bucket, wanted, taken);

@@ -35,6 +35,14 @@ internal static class MergedOptions
         return AreFrom(cluster, copy) && VersionOf(cluster, bucket) == merged && VersionOf(copy, bucket) > merged;
     }
 
+    /// <summary>Changes the options by what a late copy has, so that they still count as merged.</summary>
+    public static ClusterState Amend(ClusterState cluster, string bucket, BucketOptions options)
+    {
+        var amended = cluster.With(bucket, new BucketEntry(cluster.Buckets[bucket].Version + 1, options));
+        var entry = new TaggedEntry(VersionOf(amended, bucket), cluster.Entries[EntryTag.MergedOptions, bucket].Value);
+        return amended.With(TaggedEntries.Empty.With(EntryTag.MergedOptions, bucket, entry));
+    }
+
     /// <returns>Null: no copy had options for the bucket.</returns>
     public static ConflictMode? ConflictsOf(ClusterState cluster, string bucket) =>
         cluster.Entries[EntryTag.MergedOptions, bucket].Value.Span is [var mode] ? (ConflictMode)mode : null;

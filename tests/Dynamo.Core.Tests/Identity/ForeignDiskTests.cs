@@ -149,6 +149,19 @@ public sealed class ForeignDiskTests
         Assert.Equal(warnings, WithheldOptions.Warnings(joined).Count());
     }
 
+    [Fact]
+    public void A_second_late_copy_lengthens_the_TTL_again()
+    {
+        var (hourly, daily) = (Defaults with { TtlMs = HourMs }, Defaults with { TtlMs = 24 * HourMs });
+        var merged = Patched(Disk, Patch.With(hourly), Early);
+        var late = Patched(merged, Patch.With(daily, former: hourly), Late);
+        var latest = Patched(late, Patch.With(Defaults, former: daily), Late);
+
+        var joined = Join(latest, Join(late, MergedOptions.Record(merged, StoreCopy.WithId(merged, 9))));
+
+        Assert.Equal(0, joined.OptionsOf(Bucket, Defaults).TtlMs);
+    }
+
     private static ClusterState Join(ClusterState disk, ClusterState cluster) =>
         StoreCopy.Join(disk, cluster, Self, "site", Defaults);
 
