@@ -48,8 +48,8 @@ public sealed partial class DynamoClient
             await AwaitFailbackAsync(site, target, request.Key, reply.Value, deadline, cancellation).ConfigureAwait(false);
         if (wait == DatacenterWait.None) return form.Of(reply.Value);
 
-        var replication = new ReplicationWait(
-            _system, site.Directory!, request.Key, ResultForm.Put.Of(reply.Value), wait == DatacenterWait.All);
+        var stored = form.Of(reply.Value) as PutResult ?? ResultForm.Put.Of(reply.Value);
+        var replication = new ReplicationWait(_system, site.Directory!, request.Key, stored, wait == DatacenterWait.All);
         var put = await AwaitReplicationAsync(replication, deadline, cancellation).ConfigureAwait(false);
         return put is T tried ? tried : put.Value is T receipt ? receipt : throw put.Error!;
     }
