@@ -16,7 +16,8 @@ public sealed partial class TutorialTests : IDisposable
         var port = Cli.FreePorts(3);
         var page = await PageAsync("learn/tutorial.md");
         var commands = Blocks(page, "sh");
-        var (program, shown) = (Blocks(page, "csharp").Single(), Blocks(page, ""));
+        var (programs, shown) = (Blocks(page, "csharp"), Blocks(page, ""));
+        var readme = await PageAsync("../README.md");
 
         // The solution is built. Packages of another build with the same version may be in the user's own folder, so the new ones go elsewhere.
         var packages = Path.Combine(_dynamo.Folder, "nuget");
@@ -26,14 +27,13 @@ public sealed partial class TutorialTests : IDisposable
             {Replaced(commands[0], "dotnet pack AkkaDynamo.sln -c Release", $"dotnet pack {root}/AkkaDynamo.sln -c {Programs.Configuration} --no-build -v q")}
             {Replaced(Replaced(commands[1], "mkdir ../cart && cd ../cart", "cd .."), "--detach", $"--detach --port {port}")}
             {commands[2]}
-            cat > Program.cs <<'END'
-            {program}
-            END
-            dotnet build -v q
             """);
-        Assert.Equal(Expected(shown[0]), await PasteAsync("dotnet run --no-build"));
-        Cli.Kill(_dynamo.Processes()[0]);
-        Assert.Equal(Expected(shown[1]), await PasteAsync("dotnet run --no-build"));
+        foreach (var transcript in shown[..3]) await ReplayAsync(transcript);
+        Assert.Equal("apple\n", await RunAsync(Blocks(readme, "csharp").Single()));
+        Assert.Equal(Expected(shown[3]), await RunAsync(programs[0]));
+        Assert.Equal(Expected(shown[4]), await RunAsync(programs[1]));
+        await ReplayAsync(Blocks(readme, "").Single());
+        Assert.Equal(Expected(shown[5]), await PasteAsync("dotnet run --no-build"));
         await PasteAsync("clone/artifacts/tools/dynamo up --detach");
 
         foreach (var sequel in await Task.WhenAll(
@@ -60,6 +60,26 @@ public sealed partial class TutorialTests : IDisposable
     }
 
     public void Dispose() => _dynamo.Dispose();
+
+    private async Task<string> RunAsync(string program)
+    {
+        await File.WriteAllTextAsync(Path.Combine(_dynamo.Folder, "Program.cs"), program);
+        await PasteAsync("dotnet build --no-restore -v q -warnaserror");
+        return await PasteAsync("dotnet run --no-build");
+    }
+
+    // Which nodes take a put, and the order of siblings, depend on the cluster.
+    private async Task ReplayAsync(string transcript)
+    {
+        foreach (var step in transcript.Split("$ ", StringSplitOptions.RemoveEmptyEntries).Select(step => step.Split('\n', 2)))
+        {
+            if (step[0] == "kill -9 PROCESS") Cli.Kill(_dynamo.Processes()[0]);
+            if (!step[0].StartsWith("dynamo ", StringComparison.Ordinal)) continue;
+            Assert.Equal(LinesOf(step[1]), LinesOf(await PasteAsync($"clone/artifacts/tools/{step[0]} --timeout 30s")));
+        }
+
+        static string[] LinesOf(string output) => [.. Receipt().Replace(output, "stored").Split('\n').Order(StringComparer.Ordinal)];
+    }
 
     private async Task<string> PasteAsync(string lines)
     {
@@ -88,6 +108,9 @@ public sealed partial class TutorialTests : IDisposable
 
     [GeneratedRegex(@"^```(\w*)\n(.*?)^```$", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Block();
+
+    [GeneratedRegex("stored: .* took it")]
+    private static partial Regex Receipt();
 
     [GeneratedRegex(@"127\.0\.0\.1:710(\d)")]
     private static partial Regex Port();
