@@ -44,7 +44,7 @@ internal sealed class MinuteLoad
             HasSessions = true,
         };
         _slowWorkload = new(history, endpoints, pause => PauseAsync(Slowdown * pause)) { Prefix = _workload.Prefix };
-        _mirror = new(cluster.Wired, cluster.Admin, cluster.SecondClient, _workload, minute, _plan);
+        _mirror = new(cluster.Wired, cluster.Admin, () => cluster.SecondClient, _workload, minute, _plan);
         _indexUser = new(_slowWorkload, cluster.Client, new Random(), mayHaveLostMajority: () => false)
         {
             IsDeclared = true,

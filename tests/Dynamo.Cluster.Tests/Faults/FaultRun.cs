@@ -23,6 +23,9 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
 
     private readonly WiredCluster _cluster = new(nodes, settings);
     private readonly List<DynamoClient> _clients = [];
+
+    // The round's workload still sends through these.
+    private readonly List<DynamoClient> _refused = [];
     private readonly DynamoAdmin _admin = DynamoAdmin.Open();
     private Dictionary<string, BucketOptions> _buckets = Workload.BucketsOf(() => BucketOptions.Default);
     private DynamoKey[] _deleted = [];
@@ -31,15 +34,14 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
     public async Task StartAsync(bool resendsPuts = false)
     {
         await _cluster.StartAsync();
-        var options = new DynamoClientOptions { Contacts = [.. _cluster.Nodes.Select(n => n.Address)], ResendsPuts = resendsPuts };
-        while (_clients.Count < Clients) _clients.Add(await Cli.ConnectAsync(options));
+        await ConnectAsync(resendsPuts);
         await Waiting.UntilAsync(IsHealedAsync, Limit, "a cluster");
         foreach (var (bucket, wanted) in _buckets) await _admin.SetBucketAsync(_cluster.Nodes[0].Address, bucket, wanted, Limit);
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var client in _clients) await client.DisposeAsync();
+        foreach (var client in _clients.Concat(_refused)) await client.DisposeAsync();
         await _admin.DisposeAsync();
         _cluster.Dispose();
     }
@@ -59,7 +61,7 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
             HasSessions = true,
         };
         var chaos = new Chaos(_cluster, plan, plan.Chance(round), history);
-        var mirror = new RoundMirror(_cluster, _admin, _clients[^1], workload, round, plan);
+        var mirror = new RoundMirror(_cluster, _admin, () => _clients[^1], workload, round, plan);
         await mirror.SetUpAsync();
         var (working, mirroring) = (WorkAsync(workload, plan), mirror.RunAsync());
         await chaos.RunAsync();
@@ -69,6 +71,7 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
         await Task.WhenAll(working, mirroring);
         await Waiting.UntilAsync(IsHealedAsync, Limit, "equal replicas without hints");
         healing.Stop();
+        await RestartClientsAfterRebuildAsync(plan);
         var cluster = await _admin.ClusterAsync(_cluster.Nodes[0].Address, Limit);
         _buckets = _buckets.Keys.ToDictionary(name => name, name => cluster.Bucket(name).Options);
         Violation[] wrong =
@@ -81,6 +84,24 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
         // The end of the faults cuts short the pauses that have begun.
         Task PauseAsync(TimeSpan time) =>
             over.Task.IsCompleted ? Task.Delay(time) : Task.WhenAny(Task.Delay(time), over.Task);
+    }
+
+    private async Task ConnectAsync(bool resendsPuts)
+    {
+        var options = new DynamoClientOptions { Contacts = [.. _cluster.Nodes.Select(n => n.Address)], ResendsPuts = resendsPuts };
+        while (_clients.Count < Clients) _clients.Add(await Cli.ConnectAsync(options));
+    }
+
+    // A client stays with its cluster's id, so the manual has applications restarted once all disks were lost.
+    private async Task RestartClientsAfterRebuildAsync(FaultPlan plan)
+    {
+        var directory = await _admin.Nodes.DirectoryAsync(_cluster.Nodes[0].Address, Limit, CancellationToken.None);
+        if (directory.State.Header.FoundingId == _clients[0].State!.Header.FoundingId) return;
+        Assert.True(plan.MayLoseMajority, "the cluster has another id, although a majority has kept its disks");
+        Assert.False((await _clients[0].TryGetAsync("any")).IsDone, "a client has followed the rebuilt cluster");
+        _refused.AddRange(_clients);
+        _clients.Clear();
+        await ConnectAsync(plan.ResendsPuts);
     }
 
     private Task WorkAsync(Workload workload, FaultPlan plan)

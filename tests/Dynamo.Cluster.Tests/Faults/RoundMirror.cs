@@ -21,7 +21,7 @@ internal sealed class RoundMirror
 
     /// <param name="round">Counts from 1.</param>
     public RoundMirror(
-        WiredCluster cluster, DynamoAdmin admin, DynamoClient client, Workload workload, int round, FaultPlan plan)
+        WiredCluster cluster, DynamoAdmin admin, Func<DynamoClient> client, Workload workload, int round, FaultPlan plan)
     {
         _cluster = cluster;
         _admin = admin;
@@ -31,7 +31,7 @@ internal sealed class RoundMirror
             MayHaveLostMajority = () => plan.MayLoseMajority,
         };
         _mirror = new(
-            workload, () => client, admin, () => [.. cluster.InService.Select(node => node.Address)],
+            workload, client, admin, () => [.. cluster.InService.Select(node => node.Address)],
             plan.Chance(round, plan.Workers + 1), copy);
     }
 
