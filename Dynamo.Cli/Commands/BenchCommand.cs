@@ -63,6 +63,8 @@ internal static class BenchCommand
         try
         {
             for (var i = 0; i < plan.Clients; i++) clients.Add(await DynamoClient.ConnectAsync(options with { Contacts = [.. contacts], ContinuesInline = true }, cancellation));
+            // On a node that waits for a cluster, the load would only show that the client's queue is full.
+            if (clients[0].State is { Ring.To.IsNone: true }) await clients[0].LatestStateAsync(site: null, first: null, cancellation);
             var load = new Load(plan, clients);
             if (plan.FillsKeys)
             {
