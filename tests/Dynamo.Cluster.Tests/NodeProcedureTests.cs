@@ -14,7 +14,7 @@ public sealed class NodeProcedureTests : IAsyncLifetime, IDisposable
 
     private readonly Manual _failures = new("failures.md");
     private readonly Manual _disasters = new("disasters.md");
-    private readonly WiredCluster _cluster = new(3, "dynamo.ring.partitions = 16", Machine.Plain);
+    private readonly WiredCluster _cluster = new(3, "dynamo { bucket { n = 3, r = 2, w = 2 }, ring.partitions = 16 }", Machine.Plain);
 
     private WiredNode First => _cluster.Nodes[0];
 

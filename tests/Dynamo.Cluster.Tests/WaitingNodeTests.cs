@@ -89,12 +89,27 @@ public sealed class WaitingNodeTests : IDisposable
             _ => word,
         });
         string[] arguments = [.. words, "--contact", $"{Node.Address}", "--timeout", Timeout];
-        var outcome = await _dynamo.RunAsync(arguments);
+        var run = () => arguments[0] == "watch" ? FirstWarningAsync(arguments) : _dynamo.RunAsync(arguments);
+        var outcome = await run();
         // On a busy machine, a new process may not even connect within the timeout.
         for (var attempt = 1; attempt < MaxAttempts && outcome.Errors.Contains("no node answered", StringComparison.Ordinal); attempt++)
-            outcome = await _dynamo.RunAsync(arguments);
-        var isRefusal = Refusal.All((outcome.Output + outcome.Errors).Contains) && (outcome.Status == 3 || line == "admin status");
+            outcome = await run();
+        var isRefusal = Refusal.All((outcome.Output + outcome.Errors).Contains) && (outcome.Status == 3 || arguments is ["watch", ..] or ["admin", "status", ..]);
         if (IsOwn(line) ? outcome.Status != 0 : !isRefusal) _wrong.Enqueue($"{line}: {outcome}");
+    }
+
+    // A feed is followed through outages, so the command goes on after it has named the cause.
+    private async Task<Outcome> FirstWarningAsync(string[] arguments)
+    {
+        using var process = _dynamo.Start(arguments);
+        try
+        {
+            return new(0, "", await process.StandardError.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(1)) ?? "");
+        }
+        finally
+        {
+            process.Kill();
+        }
     }
 
     // An address in an example must not lead to a node of someone else.
