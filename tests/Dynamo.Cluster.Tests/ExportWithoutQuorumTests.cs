@@ -19,6 +19,8 @@ public sealed class ExportWithoutQuorumTests : IDisposable
     {
         await DoneAsync("up", "--nodes", "2", "--engine", "memory", "--detach", "--port", $"{Cli.FreePorts(2)}");
         await DoneAsync("admin", "bucket", "single", "--n", "1", "--r", "1", "--w", "1", "--yes", "--timeout", "30s");
+        // While N changes, a read needs the former primaries too.
+        await DoneAsync("admin", "transfers", "--wait", "--timeout", "30s");
         await DoneAsync("put", "k", "v", "--bucket", "double", "--timeout", "30s");
         await using (var client = await Cli.ConnectAsync(await _dynamo.AddressesAsync()))
             await client.WriteAllAsync(Enumerable.Range(0, Keys).Select(i => BulkWrite.Overwrite(new($"k{i}", "single"), new byte[1])));
