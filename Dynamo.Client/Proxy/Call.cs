@@ -1,4 +1,3 @@
-using Dynamo.Client.Bulk;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;

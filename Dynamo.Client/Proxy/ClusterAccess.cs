@@ -4,7 +4,6 @@ using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Configuration;
 using Akka.Remote;
-using Dynamo.Client.Bulk;
 using Dynamo.Core.Access;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
