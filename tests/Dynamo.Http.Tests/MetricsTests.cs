@@ -51,14 +51,16 @@ public sealed partial class MetricsTests
     public async Task Metrics_and_the_trace_of_a_request_go_to_the_collector()
     {
         var received = new ConcurrentDictionary<string, string>();
-        await using var collector = Collector(received);
+        var tracesArrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var collector = Collector(received, tracesArrived);
         await collector.StartAsync();
         var node = new HttpNode($"dynamo.telemetry {{ otlp-endpoint = \"{collector.Urls.Single()}\", otlp-protocol = http, metrics-interval = 1h }}");
         await node.InitializeAsync();
         await node.GetAsync("/buckets/b/keys/not-traced");
         await node.GetAsync("/buckets/b/keys/k", ("traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"));
-        // What is left is sent at the end.
+        // What is left is sent at the end, the traces last. A stop waits only a second for that.
         await node.DisposeAsync();
+        await tracesArrived.Task.WaitAsync(TimeSpan.FromMinutes(1));
 
         // The second is told only as long as the node's transport is open.
         foreach (var metric in (string[])["dynamo.request.duration", "dynamo.remoting.connections"]) Assert.Contains(metric, received["/v1/metrics"], StringComparison.Ordinal);
@@ -68,7 +70,7 @@ public sealed partial class MetricsTests
     }
 
     /// <param name="received">Gets all that is sent to each path.</param>
-    private static WebApplication Collector(ConcurrentDictionary<string, string> received)
+    private static WebApplication Collector(ConcurrentDictionary<string, string> received, TaskCompletionSource tracesArrived)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
@@ -78,6 +80,7 @@ public sealed partial class MetricsTests
             using var body = new StreamReader(context.Request.Body, Encoding.Latin1);
             var text = await body.ReadToEndAsync(context.RequestAborted);
             received.AddOrUpdate(context.Request.Path, text, (_, before) => before + text);
+            if (context.Request.Path == "/v1/traces") tracesArrived.TrySetResult();
         });
         return collector;
     }
