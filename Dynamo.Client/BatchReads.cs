@@ -1,5 +1,3 @@
-using Dynamo.Client.Bulk;
-
 namespace Dynamo.Client;
 
 /// <summary>Reads of many keys in one call.</summary>

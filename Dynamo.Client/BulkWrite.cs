@@ -1,5 +1,3 @@
-using Dynamo.Client.Bulk;
-
 namespace Dynamo.Client;
 
 /// <summary>One write of a <see cref="BulkWrites">bulk call</see>.</summary>

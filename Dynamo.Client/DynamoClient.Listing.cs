@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Dynamo.Client.Paging;
 using Dynamo.Client.Proxy;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Listing;

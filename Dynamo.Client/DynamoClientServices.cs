@@ -1,4 +1,3 @@
-using Dynamo.Client.Startup;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -86,5 +85,5 @@ public static class DynamoClientServices
 
     /// <summary>The client behind any decorator; null if the program has none.</summary>
     internal static DynamoClient? RealClientIn(IServiceProvider provider) =>
-        provider.GetService<DynamoClient>() ?? provider.GetService<IDynamoClient>()?.Undecorated;
+        provider.GetService<DynamoClient>() ?? provider.GetService<IDynamoClient>() as DynamoClient;
 }

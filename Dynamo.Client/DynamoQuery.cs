@@ -1,4 +1,3 @@
-using Dynamo.Client.Syntax;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Ring;
 

@@ -1,6 +1,3 @@
-using Dynamo.Client.Bulk;
-using Dynamo.Client.Paging;
-
 namespace Dynamo.Client;
 
 /// <summary>Deletes the items of a collection.</summary>

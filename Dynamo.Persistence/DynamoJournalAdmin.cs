@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Dynamo.Client;
-using Dynamo.Client.Bulk;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Sequencing;
 using Dynamo.Persistence.Store;

@@ -119,7 +119,17 @@ internal sealed class PageQuorum<TPage>
         return round.Length;
     }
 
-    private Task<object?> AskAsync(IActorRef replica, IWireMessage request) => replica.Ask<object>(request, _timeout).OrNullOnTimeout();
+    private async Task<object?> AskAsync(IActorRef replica, IWireMessage request)
+    {
+        try
+        {
+            return await replica.Ask<object>(request, _timeout);
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
 
     private sealed record Replica(NodeId Node, IActorRef Actor, bool IsHealthy);
 }

@@ -93,8 +93,14 @@ internal sealed class Founder(
 
     private async Task<CandidateReport?> TryAskAsync(NodeAddress node)
     {
-        var response = await NodePaths.GossiperAt(context.System, node).Ask<object>(new CandidateQuery(), AskLimit).OrNullOnTimeout();
-        return response as CandidateReport;
+        try
+        {
+            return await NodePaths.GossiperAt(context.System, node).Ask<object>(new CandidateQuery(), AskLimit) as CandidateReport;
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
     }
 
     private void OnResponses(Responses responses)

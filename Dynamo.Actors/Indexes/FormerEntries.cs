@@ -1,7 +1,6 @@
 using Akka.Event;
 using Dynamo.Actors.Background;
 using Dynamo.Client;
-using Dynamo.Client.Bulk;
 using Dynamo.Client.Indexes;
 using Dynamo.Core.Indexes;
 

@@ -1,7 +1,6 @@
 using Dynamo.Backup.Format;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
-using Dynamo.Client.Timing;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Linearizable;
 using Dynamo.Core.Replicas;

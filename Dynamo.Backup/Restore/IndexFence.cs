@@ -1,7 +1,6 @@
 using Dynamo.Backup.Format;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
-using Dynamo.Client.Timing;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;

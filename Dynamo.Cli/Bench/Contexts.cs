@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Dynamo.Client;
-using Dynamo.Client.Turns;
 
 namespace Dynamo.Cli.Bench;
 

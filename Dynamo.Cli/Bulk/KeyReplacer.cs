@@ -1,6 +1,5 @@
 using Dynamo.Client;
 using Dynamo.Client.DataTypes;
-using Dynamo.Client.Timing;
 using Dynamo.Core.Buckets;
 
 namespace Dynamo.Cli.Bulk;

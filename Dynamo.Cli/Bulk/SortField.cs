@@ -1,6 +1,5 @@
 using Dynamo.Cli.Options;
 using Dynamo.Client;
-using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Bulk;
 

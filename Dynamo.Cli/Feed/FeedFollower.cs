@@ -1,7 +1,6 @@
 using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
-using Dynamo.Client.Timing;
 using Dynamo.Core.Access;
 using Dynamo.Core.Errors;
 

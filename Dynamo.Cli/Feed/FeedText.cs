@@ -3,7 +3,6 @@ using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Client;
 using Dynamo.Client.DataTypes;
-using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Feed;
 

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Dynamo.Client;
-using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Options;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Dynamo.Client;
-using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Options;
 

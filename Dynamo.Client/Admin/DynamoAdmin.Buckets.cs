@@ -1,5 +1,3 @@
-using Dynamo.Client.Bulk;
-using Dynamo.Client.Syntax;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;

@@ -1,4 +1,3 @@
-using Dynamo.Client.Timing;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Replicas;

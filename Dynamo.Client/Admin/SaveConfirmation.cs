@@ -1,4 +1,3 @@
-using Dynamo.Client.Timing;
 using Dynamo.Core.Commands;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;

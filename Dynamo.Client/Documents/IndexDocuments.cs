@@ -1,6 +1,5 @@
 using Dynamo.Client.Admin;
 using Dynamo.Client.Indexes;
-using Dynamo.Client.Syntax;
 
 namespace Dynamo.Client.Documents;
 

@@ -26,7 +26,10 @@ public static class DynamoIndexes
             throw new ArgumentException($"the name of an index must have 1 to {MaxNameLength} characters", nameof(name));
         if (options.SweepInterval is { TotalSeconds: < 1 } or { TotalDays: > 365 })
             throw new ArgumentException("SweepInterval must be from 1 second to 365 days", nameof(options));
-        return new(ClientOf(bucket), new(bucket, name, terms, options), name, options);
+        return new(ClientOf(bucket), new(bucket, name, terms, options), name, options.Version)
+        {
+            AllowsStale = options.AllowStale,
+        };
     }
 
     /// <summary>
@@ -36,7 +39,7 @@ public static class DynamoIndexes
     public static DeclaredIndex DeclaredIndex(this IDynamoClient client, string bucket, string name)
     {
         ArgumentNullException.ThrowIfNull(client);
-        DeclaredLookup.CheckNames(bucket, name);
+        DeclaredLookups.CheckNames(bucket, name);
         return new(client, bucket, name);
     }
 
@@ -65,7 +68,7 @@ public static class DynamoIndexes
         // AddHostedService would keep only the first index of each type.
         .AddSingleton<IHostedService>(provider => new Service<T>(provider.GetRequiredKeyedService<DynamoIndex<T>>(name)));
 
-    private static DynamoClient ClientOf<T>(DynamoBucket<T> bucket) => bucket.Client.Undecorated
+    private static DynamoClient ClientOf<T>(DynamoBucket<T> bucket) => bucket.Client as DynamoClient
         ?? throw new ArgumentException(
             $"an index by a function needs a DynamoClient (got {bucket.Client.GetType().Name})", nameof(bucket));
 

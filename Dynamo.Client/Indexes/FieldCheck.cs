@@ -1,4 +1,3 @@
-using Dynamo.Client.Syntax;
 using Dynamo.Core.Indexes;
 using Dynamo.Protocol;
 
@@ -21,10 +20,10 @@ internal sealed class FieldCheck(DynamoClient client, ClusterDirectory here, str
     private readonly Dictionary<string, TextSortSample> _textSorts = [];
     private int _sampled;
 
-    /// <inheritdoc cref="Proxy.LibrarySettings.Party"/>
+    /// <inheritdoc cref="RequestSettings.Party"/>
     public object? Party { get; init; }
 
-    private RequestSettings Fresh => RequestSettings.Fresh(null).For(Party);
+    private RequestSettings Fresh => new() { AllowStale = false, Party = Party };
 
     /// <param name="indexes">Declared indexes of the bucket.</param>
     /// <returns>The name of each index that has a finding, and the finding.</returns>
@@ -103,7 +102,7 @@ internal sealed class FieldCheck(DynamoClient client, ClusterDirectory here, str
 
         var layout = open.Definition.LayoutIn(here.ClusterName);
         var unreadable = layout.EntryOf(new("any", bucket), FieldTerms.UnreadableKey, default).Bytes;
-        var majority = IndexStore.MajorityOf(here, layout.Bucket).For(Party);
+        var majority = IndexStore.MajorityOf(here, layout.Bucket) with { Party = Party };
         var found = Entries.None;
         for (string? token = ""; token is not null;)
         {

@@ -1,5 +1,3 @@
-using Dynamo.Client.Timing;
-
 namespace Dynamo.Client.Indexes;
 
 /// <summary>Runs the background work of an index.</summary>

@@ -1,4 +1,3 @@
-using Dynamo.Client.Syntax;
 using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Indexes;

@@ -1,4 +1,3 @@
-using Dynamo.Client.Paging;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Client.Indexes;

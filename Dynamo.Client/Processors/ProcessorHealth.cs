@@ -1,5 +1,4 @@
 using Dynamo.Client.Telemetry;
-using Dynamo.Client.Timing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Dynamo.Client.Processors;

@@ -1,4 +1,3 @@
-using Dynamo.Client.Syntax;
 using Dynamo.Client.Typed;
 using Dynamo.Core.Access;
 using Dynamo.Core.Buckets;

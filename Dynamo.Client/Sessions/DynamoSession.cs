@@ -1,5 +1,4 @@
 using Dynamo.Client.DataTypes;
-using Dynamo.Client.Timing;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Sessions;
 using Dynamo.Core.Versioning;
@@ -31,7 +30,7 @@ public sealed class DynamoSession
     private readonly Lock _gate = new();
     private readonly ClientClock _clock;
 
-    internal DynamoSession(IDynamoClient client) => (_client, _clock) = (client, client.Clock);
+    internal DynamoSession(IDynamoClient client) => (_client, _clock) = (client, ClientClock.Of(client));
 
     private TimeSpan Now => _clock.Now;
 
@@ -45,13 +44,12 @@ public sealed class DynamoSession
     {
         // Refuses one key too many before anything is sent.
         ContextOf(key);
-        var limit = settings?.Timeout ?? _client.Timeout;
+        var limit = settings?.Timeout ?? DynamoClient.TimeoutOf(_client);
         var began = Now;
         var got = await _client.GetAsync(key, settings, cancellation).ConfigureAwait(false);
-        for (var failures = 1; !TrySee(key, got); failures++)
+        for (var pause = FirstPause; !TrySee(key, got); pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
         {
-            var retry = new Retry(_clock, cancellation) { FirstPause = FirstPause, MaxPause = MaxPause };
-            await retry.BackOffAsync(failures).ConfigureAwait(false);
+            await _clock.PauseAsync(pause, cancellation).ConfigureAwait(false);
             got = await GetAgainAsync(key, settings, limit - (Now - began), cancellation).ConfigureAwait(false)
                 ?? throw new DynamoStaleException(key, limit);
         }

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
-using Dynamo.Client.Bulk;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
 
@@ -295,8 +294,7 @@ public sealed partial class DynamoBucket<T>
     {
         if (RequiresLinearizable) return (settings ?? RequestSettings.Default) with { RequireLinearizable = true };
         if (Needs?.Conflicts != ConflictMode.Siblings) return settings;
-        settings ??= RequestSettings.Default;
-        return settings with { Library = settings.Library with { RequiresSiblings = true } };
+        return (settings ?? RequestSettings.Default) with { RequiresSiblings = true };
     }
 
     private async Task<Versioned<T>> AlwaysUpdateAsync(
@@ -342,12 +340,9 @@ public sealed partial class DynamoBucket<T>
     internal RequestSettings? WithType(RequestSettings? settings)
     {
         var type = settings?.ContentType ?? _codec.ContentType;
-        var ownsValue = _client.TakesOwnedValues;
+        var ownsValue = _client is DynamoClient;
         if (type != settings?.ContentType || ownsValue)
-        {
-            settings ??= RequestSettings.Default;
-            settings = settings with { ContentType = type, Library = settings.Library with { OwnsValue = ownsValue } };
-        }
+            settings = (settings ?? RequestSettings.Default) with { ContentType = type, OwnsValue = ownsValue };
         return WithDemand(settings);
     }
 

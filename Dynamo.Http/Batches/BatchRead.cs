@@ -1,5 +1,4 @@
 using Dynamo.Client;
-using Dynamo.Client.Syntax;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Memory;
 using Dynamo.Http.Requests;

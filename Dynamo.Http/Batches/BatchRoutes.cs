@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Dynamo.Client;
-using Dynamo.Client.Syntax;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Errors;
@@ -88,7 +87,7 @@ internal sealed class BatchRoutes(NodeAccess node)
                 Ttl = RequestOptions.TtlOf(item.Ttl) ?? defaults.Ttl,
                 ContentType = item.ContentType,
                 ContentEncoding = item.ContentEncoding,
-                Library = defaults.Library with { OwnsValue = true },
+                OwnsValue = true,
             };
             var put = await (overwrites
                 ? node.Client.TryOverwriteAsync(key, item.Value.Bytes, settings, aborted)

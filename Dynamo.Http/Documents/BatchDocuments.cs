@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Dynamo.Client;
-using Dynamo.Client.Syntax;
 
 namespace Dynamo.Http.Documents;
 

@@ -1,5 +1,4 @@
 using Dynamo.Client;
-using Dynamo.Client.Syntax;
 
 namespace Dynamo.Http.Documents;
 

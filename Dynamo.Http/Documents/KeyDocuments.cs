@@ -1,6 +1,5 @@
 using Dynamo.Client;
 using Dynamo.Client.DataTypes;
-using Dynamo.Client.Syntax;
 
 namespace Dynamo.Http.Documents;
 

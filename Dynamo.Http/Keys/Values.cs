@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Unicode;
 using Dynamo.Client;
-using Dynamo.Client.Syntax;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Requests;

@@ -1,5 +1,4 @@
 using Dynamo.Client;
-using Dynamo.Client.Paging;
 using Dynamo.Http.Errors;
 using Microsoft.AspNetCore.Http;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Dynamo.Client;
-using Dynamo.Client.Syntax;
 using Dynamo.Http.Errors;
 using Microsoft.AspNetCore.Http;
 

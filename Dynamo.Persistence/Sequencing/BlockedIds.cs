@@ -1,5 +1,4 @@
 using Dynamo.Client;
-using Dynamo.Client.Bulk;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Store;
 

@@ -1,5 +1,4 @@
 using Dynamo.Client;
-using Dynamo.Client.Timing;
 using Dynamo.Core.Errors;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Store;

@@ -1,6 +1,5 @@
 using System.Threading.Channels;
 using Dynamo.Client;
-using Dynamo.Client.Bulk;
 
 namespace Dynamo.Persistence.Store;
 

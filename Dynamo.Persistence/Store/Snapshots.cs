@@ -1,7 +1,6 @@
 using System.IO.Hashing;
 using Akka.Persistence;
 using Dynamo.Client;
-using Dynamo.Client.Bulk;
 using Dynamo.Core.Wire;
 using Dynamo.Persistence.Format;
 

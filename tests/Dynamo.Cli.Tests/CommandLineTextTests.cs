@@ -2,7 +2,6 @@ using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
-using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Tests;
 

@@ -1,8 +1,6 @@
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Shell;
 using Dynamo.Client;
-using Dynamo.Client.Paging;
-using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Tests;
 

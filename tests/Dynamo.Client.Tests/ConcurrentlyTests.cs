@@ -1,5 +1,3 @@
-using Dynamo.Client.Bulk;
-
 namespace Dynamo.Client.Tests;
 
 public sealed class ConcurrentlyTests

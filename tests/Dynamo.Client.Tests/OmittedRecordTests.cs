@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Dynamo.Client.Indexes;
-using Dynamo.Client.Syntax;
 using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Tests;

@@ -1,4 +1,3 @@
-using Dynamo.Client.Paging;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 

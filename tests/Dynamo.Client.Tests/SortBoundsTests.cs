@@ -1,5 +1,3 @@
-using Dynamo.Client.Paging;
-
 namespace Dynamo.Client.Tests;
 
 public sealed class SortBoundsTests

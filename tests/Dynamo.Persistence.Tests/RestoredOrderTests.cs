@@ -1,7 +1,6 @@
 using System.Text;
 using Akka.Persistence.Query;
 using Dynamo.Client;
-using Dynamo.Client.Timing;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Sequencing;
 

@@ -1,7 +1,6 @@
 using Dynamo.Backup;
 using Dynamo.Backup.Restore;
 using Dynamo.Client;
-using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Commands.Admin;
 

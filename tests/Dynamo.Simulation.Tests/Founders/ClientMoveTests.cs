@@ -1,5 +1,4 @@
 using Dynamo.Client;
-using Dynamo.Client.Startup;
 using Dynamo.Simulation.Tests.World;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
