@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Backup;

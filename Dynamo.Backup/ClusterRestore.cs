@@ -5,6 +5,8 @@ using Dynamo.Backup.Restore;
 using Dynamo.Backup.Targets;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Linearizable;

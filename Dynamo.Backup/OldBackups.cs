@@ -1,6 +1,7 @@
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Identity;
 

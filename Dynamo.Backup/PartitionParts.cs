@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Nodes;
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
 using Dynamo.Core.Backup;
 
 namespace Dynamo.Backup;

@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using Dynamo.Client;
+using Dynamo.Client.Timing;
+using Dynamo.Client.Turns;
 using Microsoft.Extensions.Caching.Distributed;
 
 namespace Dynamo.Caching;
@@ -21,8 +23,8 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
     private static readonly object AnyReplacement = new();
 
     // HybridCache stores in the background, so its remove can follow a set that has not ended.
-    private readonly KeyTurns _turns = new(ClientClock.Of(client));
-    private readonly TimeSpan _maxWait = DynamoClient.TimeoutOf(client);
+    private readonly KeyTurns _turns = new(client.Clock);
+    private readonly TimeSpan _maxWait = client.Timeout;
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -68,16 +70,16 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
     private async Task ReplaceInOrderAsync(DynamoKey key, CacheEntry? entry, CancellationToken token)
     {
         var replacing = _turns.RunAsync(
-            key, AnyReplacement, turn => DynamoResult.OfAsync(ReplaceAsync(key, entry, RequestSettings.InTurn(null, turn), token)),
-            _maxWait, token);
+            key, new Turn<GetResult>(AnyReplacement),
+            turn => DynamoResult.OfAsync(ReplaceAsync(key, entry, RequestSettings.Default.InTurn(turn), token)), _maxWait, token);
         (await replacing.WaitAsync(token).ConfigureAwait(false)).OrThrow();
     }
 
     // Each attempt reads first, so it replaces an earlier one that took effect without a response.
     private Task<GetResult> ReplaceAsync(DynamoKey key, CacheEntry? entry, RequestSettings settings, CancellationToken token)
     {
-        var conflicts = new Conflicts(ClientClock.Of(client), token);
-        var retry = new Retry(ClientClock.Of(client), token) { MaxAttempts = MaxFailures };
+        var conflicts = new Conflicts(client.Clock, token);
+        var retry = new Retry(client.Clock, token) { MaxAttempts = MaxFailures };
         var lostRaces = 0;
         DynamoException? failedWrite = null;
         return retry.RunAsync(() => conflicts.RunAsync(ReadAndWriteAsync), isFinal: error => error != failedWrite);
@@ -102,7 +104,7 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
         DynamoKey key, CacheEntry? entry, DynamoContext context, bool isConditional, RequestSettings asked,
         CancellationToken token)
     {
-        var settings = asked with { Ttl = entry?.Ttl(NowMs), OwnsValue = client is DynamoClient };
+        var settings = asked.Owning(client.TakesOwnedValues) with { Ttl = entry?.Ttl(NowMs) };
         return (entry?.Encode(), isConditional) switch
         {
             (null, true) => client.TryDeleteIfUnchangedAsync(key, context, settings, token),

@@ -3,6 +3,7 @@ using System.Text;
 using System.Xml;
 using System.Xml.Linq;
 using Dynamo.Client;
+using Dynamo.Client.Timing;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 
 namespace Dynamo.Caching;
@@ -44,7 +45,7 @@ internal sealed class DynamoKeyRepository(IDynamoClient client, DynamoKey ring) 
     {
         var key = ring with { Sort = Convert.ToHexStringLower(SHA256.HashData(xml)) };
         var settings = new RequestSettings(Ttl: TimeSpan.Zero);
-        var retry = new Retry(ClientClock.Of(client), CancellationToken.None) { MaxAttempts = MaxAttempts };
+        var retry = new Retry(client.Clock, CancellationToken.None) { MaxAttempts = MaxAttempts };
         var put = await retry.RunAsync(() => client.OverwriteAsync(key, xml, settings)).ConfigureAwait(false);
         // A query misses hints, so W primaries must have the key. Only a receipt tells the bucket's W.
         await retry.RunAsync(() => client.OverwriteAsync(key, xml, settings with { PW = put.W })).ConfigureAwait(false);

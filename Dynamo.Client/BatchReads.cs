@@ -1,3 +1,5 @@
+using Dynamo.Client.Bulk;
+
 namespace Dynamo.Client;
 
 /// <summary>Reads of many keys in one call.</summary>

@@ -1,3 +1,5 @@
+using Dynamo.Client.Bulk;
+
 namespace Dynamo.Client;
 
 /// <summary>One write of a <see cref="BulkWrites">bulk call</see>.</summary>

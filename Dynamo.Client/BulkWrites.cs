@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Timing;
 
 namespace Dynamo.Client;
 
@@ -26,7 +28,7 @@ public static class BulkWrites
         options ??= new();
         if (options.MaxInFlight < 1)
             throw new ArgumentOutOfRangeException(nameof(options), options.MaxInFlight, "MaxInFlight must be at least 1");
-        var writer = new BulkWriter<BulkWrite>(ClientClock.Of(client), write => (write.Key, write.Value.Length), WriteAsync)
+        var writer = new BulkWriter<BulkWrite>(client.Clock, write => (write.Key, write.Value.Length), WriteAsync)
         {
             MaxInFlight = options.MaxInFlight,
             RetryFor = options.RetryFor,
@@ -37,10 +39,10 @@ public static class BulkWrites
 
         Task WriteAsync(BulkWrite write, Doubt doubt)
         {
-            var settings = (write.Settings ?? RequestSettings.Default) with { OnResent = doubt.Raise };
+            var settings = (write.Settings ?? RequestSettings.Default).Notifying(doubt.Raise);
             if (!write.IsRemove) return client.OverwriteAsync(write.Key, write.Value, settings, cancellation);
             return doubt.IsRaised
-                ? new Conflicts(ClientClock.Of(client), cancellation).RunAsync(() => DeleteAgainAsync(write.Key, settings))
+                ? new Conflicts(client.Clock, cancellation).RunAsync(() => DeleteAgainAsync(write.Key, settings))
                 : client.RemoveAsync(write.Key, settings, cancellation);
         }
 

@@ -1,4 +1,5 @@
 using Dynamo.Client.Proxy;
+using Dynamo.Client.Startup;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -14,15 +15,15 @@ public sealed partial class DynamoClient
     /// <summary>The name of the cluster that gets this client's requests; null: not connected yet.</summary>
     public string? Datacenter => Site?.Directory?.ClusterName;
 
-    private CompletionQueue? Site => _choice is null ? _completions : _choice.Current;
+    private SiteConnection? Site => _choice is null ? _firstSite : _choice.Current;
 
     /// <summary>The state of the site in use. Null: its directory has not arrived.</summary>
     internal ClusterState? State => Site?.Directory?.State;
 
     private SiteChoice StartFailover()
     {
-        CompletionQueue[] sites =
-            [_completions, .. _options.FailoverContacts().Select(c => StartProxy(_options with { Contacts = c }))];
+        SiteConnection[] sites =
+            [_firstSite, .. _options.FailoverContacts().Select(c => StartProxy(_options with { Contacts = c }))];
         var choice = new SiteChoice(sites, _system, _options.Loggers.CreateLogger("Dynamo.Client"));
         _actors.AddRange(sites.Select(site => _system.ActorOf(SiteProbe.Props(site, choice, _options))));
         return choice;
@@ -47,14 +48,14 @@ public sealed partial class DynamoClient
             await AwaitFailbackAsync(site, target, request.Key, reply.Value, deadline, cancellation).ConfigureAwait(false);
         if (wait == DatacenterWait.None) return form.Of(reply.Value);
 
-        var replication = new ReplicationWait(
-            _system, site.Directory!, request.Key, ResultForm.Put.Of(reply.Value), wait == DatacenterWait.All);
+        var stored = form.Of(reply.Value) as PutResult ?? ResultForm.Put.Of(reply.Value);
+        var replication = new ReplicationWait(_system, site.Directory!, request.Key, stored, wait == DatacenterWait.All);
         var put = await AwaitReplicationAsync(replication, deadline, cancellation).ConfigureAwait(false);
         return put is T tried ? tried : put.Value is T receipt ? receipt : throw put.Error!;
     }
 
     private async Task<DynamoResult<ClientReply>> AskSiteAsync(
-        CompletionQueue site, ClientRequest request, TimeSpan timeout, CancellationToken cancellation)
+        SiteConnection site, ClientRequest request, TimeSpan timeout, CancellationToken cancellation)
     {
         var reply = await SubmitAsync(site, ResultForm.TryReply, request, timeout, cancellation).ConfigureAwait(false);
         if (reply.Error is { MayHaveTakenEffect: true }) _choice?.Unconfirmed(site);
@@ -67,7 +68,7 @@ public sealed partial class DynamoClient
 
     /// <summary>See <see cref="SiteRoute.Failback"/>. A write that is not confirmed in time still succeeds.</summary>
     private async Task AwaitFailbackAsync(
-        CompletionQueue site, string target, StorageKey key, ClientReply stored, TimeSpan deadline, CancellationToken cancellation)
+        SiteConnection site, string target, StorageKey key, ClientReply stored, TimeSpan deadline, CancellationToken cancellation)
     {
         var isConfirmed = false;
         try
@@ -89,7 +90,7 @@ public sealed partial class DynamoClient
         error is { IsTransient: true, MayHaveTakenEffect: false };
 
     /// <returns>Null if the deadline passes or the client stops first.</returns>
-    private async Task<CompletionQueue?> AwaitSiteAsync(TimeSpan deadline, CancellationToken cancellation)
+    private async Task<SiteConnection?> AwaitSiteAsync(TimeSpan deadline, CancellationToken cancellation)
     {
         while (Now < deadline && !_isDisposed)
         {

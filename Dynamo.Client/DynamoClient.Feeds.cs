@@ -37,7 +37,7 @@ public sealed partial class DynamoClient
         // A poll can outlive the enumeration.
         watch = watch with { Prefix = watch.Prefix.ToArray() };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
-        var members = MembersOf(watch.InSite, stop.Token, settings?.Party);
+        var members = MembersOf(watch.InSite, stop.Token, settings?.Library.Party);
         var pages = new FeedConsumer(watch, members, timeout).RunAsync().GetAsyncEnumerator(CancellationToken.None);
         try
         {
@@ -72,16 +72,16 @@ public sealed partial class DynamoClient
 
     /// <param name="site">Null: the first site.</param>
     /// <param name="cancellation">Cancels the wait for the first directory.</param>
-    internal async ValueTask<ClusterDirectory> DirectoryAsync(CompletionQueue? site, CancellationToken cancellation)
+    internal async ValueTask<ClusterDirectory> DirectoryAsync(SiteConnection? site, CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
-        site ??= _completions;
+        site ??= _firstSite;
         if (site.Directory is null) await MembersOf(site, cancellation).ConnectAsync(Timeout).ConfigureAwait(false);
         return site.Directory!;
     }
 
     /// <summary>A node passes its own state to a client in its process, which would otherwise learn it at the next refresh.</summary>
-    internal void Offer(ClusterDirectory directory) => _completions.Offer(directory);
+    internal void Offer(ClusterDirectory directory) => _firstSite.Offer(directory);
 
     /// <summary>
     /// Offers a directory, and waits until the client has it or another new one, for one attempt's time at most.
@@ -96,7 +96,7 @@ public sealed partial class DynamoClient
 
     /// <summary>The site that gets this client's requests now.</summary>
     /// <exception cref="DynamoUnavailableException">No site has responded.</exception>
-    internal async ValueTask<CompletionQueue> CurrentSiteAsync(CancellationToken cancellation) =>
+    internal async ValueTask<SiteConnection> CurrentSiteAsync(CancellationToken cancellation) =>
         Site ?? await AwaitSiteAsync(Now + Timeout, cancellation).ConfigureAwait(false)
         ?? throw NoAnswer(_options.AllContacts(), Timeout);
 
@@ -105,7 +105,7 @@ public sealed partial class DynamoClient
     /// <param name="first">The node to ask first.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="DynamoUnavailableException">No node has responded.</exception>
-    internal async Task<ClusterState> LatestStateAsync(CompletionQueue? site, NodeId? first, CancellationToken cancellation)
+    internal async Task<ClusterState> LatestStateAsync(SiteConnection? site, NodeId? first, CancellationToken cancellation)
     {
         var (known, deadline) = (await DirectoryAsync(site, cancellation).ConfigureAwait(false), Now + Timeout);
         var members = known.State.Present
@@ -114,21 +114,14 @@ public sealed partial class DynamoClient
             .ThenBy(member => !_options.Contacts.Contains(member.Address));
         foreach (var member in members.TakeWhile(_ => Now < deadline))
         {
-            try
-            {
-                var response = await _system.AskFromOutside<IWireMessage>(
-                    NodePaths.GossiperAt(_system, member.Address), new DirectoryRequest(known.StateHash),
-                    _options.AttemptTimeout, cancellation).ConfigureAwait(false);
-                var directory = response as ClusterDirectory ?? known;
-                if (directory.ClusterName != known.ClusterName) continue;
-                var state = directory.State;
-                // Commands do not wait for a node that has left, so its state may lack their changes.
-                if (!state.Ring.To.IsNone && !state.IsGone(member.Id)) return state;
-            }
-            catch (AskTimeoutException)
-            {
-                // The next member may respond.
-            }
+            var response = await _system.AskFromOutside<IWireMessage>(
+                NodePaths.GossiperAt(_system, member.Address), new DirectoryRequest(known.StateHash),
+                _options.AttemptTimeout, cancellation).OrNullOnTimeout().ConfigureAwait(false);
+            var directory = response as ClusterDirectory ?? known;
+            if (response is null || directory.ClusterName != known.ClusterName) continue;
+            var state = directory.State;
+            // Commands do not wait for a node that has left, so its state may lack their changes.
+            if (!state.Ring.To.IsNone && !state.IsGone(member.Id)) return state;
         }
         throw known.State.Ring.To.IsNone ? Admin.NodeQuestions.NotFormed(known) : NoAnswer(_options.Contacts, Timeout);
     }
@@ -139,7 +132,7 @@ public sealed partial class DynamoClient
     /// </summary>
     /// <exception cref="DynamoException">No primary of some key could read it.</exception>
     internal async Task<List<GetResult>> ReadSettledAsync(
-        CompletionQueue? site, IReadOnlyList<DynamoKey> keys, CancellationToken cancellation, object? party = null)
+        SiteConnection? site, IReadOnlyList<DynamoKey> keys, CancellationToken cancellation, object? party = null)
     {
         var (members, results) = (MembersOf(site, cancellation, party), new List<GetResult>(keys.Count));
         await members.ConnectAsync(Timeout).ConfigureAwait(false);
@@ -155,22 +148,15 @@ public sealed partial class DynamoClient
     /// <returns>The slices that have all earlier writes; none: the member has none, is behind, or has not responded.</returns>
     internal async Task<SliceSet> CatchUpSlicesAsync(Member member, SlicesCatchUp request, CancellationToken cancellation)
     {
-        try
-        {
-            var response = await _system.AskFromOutside<IWireMessage>(
-                NodePaths.Of(_system, member.Id, member.Address, NodePaths.Indexes), request,
-                SlicesCatchUp.MaxWait + _options.AttemptTimeout, cancellation).ConfigureAwait(false);
-            return (response as SlicesCaughtUp)?.Slices ?? default;
-        }
-        catch (AskTimeoutException)
-        {
-            return default;
-        }
+        var response = await _system.AskFromOutside<IWireMessage>(
+            NodePaths.Of(_system, member.Id, member.Address, NodePaths.Indexes), request,
+            SlicesCatchUp.MaxWait + _options.AttemptTimeout, cancellation).OrNullOnTimeout().ConfigureAwait(false);
+        return (response as SlicesCaughtUp)?.Slices ?? default;
     }
 
-    private FeedMembers MembersOf(CompletionQueue? site, CancellationToken stop, object? party = null)
+    private FeedMembers MembersOf(SiteConnection? site, CancellationToken stop, object? party = null)
     {
-        site ??= _completions;
+        site ??= _firstSite;
         // Only a running proxy refreshes the directory.
         RestartIfTerminated(site);
         return new(_system, site, _options, _feedGates, stop) { Party = party };

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Dynamo.Client.Paging;
 using Dynamo.Client.Proxy;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Listing;

@@ -1,4 +1,6 @@
 using Dynamo.Client.Proxy;
+using Dynamo.Client.Timing;
+using Dynamo.Client.Turns;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
@@ -8,7 +10,8 @@ public sealed partial class DynamoClient
 {
     // A node's own client orders only overwrites from this size on, whose siblings could fill the record.
     private const int MinBytesToTakeTurns = 4 << 10;
-    private readonly KeyTurns _turns;
+
+    internal KeyTurns Turns { get; }
 
     /// <summary>Replaces the values that R replicas hold. Another client's concurrent write stays as a sibling.</summary>
     /// <remarks>
@@ -71,21 +74,19 @@ public sealed partial class DynamoClient
             new Conflicts(Clock, cancellation).TryRunAsync(() => ReadAndDeleteAsync(key, asked, cancellation));
     }
 
-    /// <summary>As far as this client has heard.</summary>
-    internal bool IsLinearizable(string bucket) => State?.IsLinearizable(bucket) == true;
-
     internal bool HasLinearizableBuckets => State?.BucketTable.Linearizable.Count > 0;
 
     /// <summary>Runs a read and its write after this client's earlier ones of the key. It waits for one timeout at most.</summary>
     /// <inheritdoc cref="KeyTurns.RunAsync" path="/param"/>
     internal Task<DynamoResult<T>> InTurnAsync<T>(
-        DynamoKey key, object? kind, Func<RequestSettings, Task<DynamoResult<T>>> readAndWrite, RequestSettings? settings,
+        DynamoKey key, Turn<T> turn, Func<RequestSettings, Task<DynamoResult<T>>> readAndWrite, RequestSettings? settings,
         CancellationToken cancellation)
         where T : class
     {
         // An invalid timeout fails the operation's first request.
         var maxWait = settings?.Timeout is { } timeout && IsValid(timeout) ? timeout : Timeout;
-        return _turns.RunAsync(key, kind, turn => readAndWrite(RequestSettings.InTurn(settings, turn)), maxWait, cancellation);
+        var asked = settings ?? RequestSettings.Default;
+        return Turns.RunAsync(key, turn, completer => readAndWrite(asked.InTurn(completer)), maxWait, cancellation);
     }
 
     /// <summary>A get of which only the context is valid.</summary>
@@ -95,19 +96,20 @@ public sealed partial class DynamoClient
 
     // Who has copied the value makes no difference to the write.
     private static RequestSettings KindOf(RequestSettings? settings) =>
-        settings is { OwnsValue: true } ? settings with { OwnsValue = false } : settings ?? RequestSettings.Default;
+        settings is { Library.OwnsValue: true } ? settings.Owning(false) : settings ?? RequestSettings.Default;
 
     // An earlier remove would take the update with it, so the update waits for that. It is sent outside its turn, or the
     // updates of a hot key would never overlap again.
     private Task<T> ApplyInOrderAsync<T>(
         ResultForm<T> form, DynamoKey key, PutTerms terms, RequestSettings? settings, CancellationToken cancellation)
     {
-        return _turns.IsBusy(key) ? WaitAndApplyAsync() : UpdateAsync(form, key, terms, settings, cancellation);
+        return Turns.IsBusy(key) ? WaitAndApplyAsync() : UpdateAsync(form, key, terms, settings, cancellation);
 
         async Task<T> WaitAndApplyAsync()
         {
             var nothing = Task.FromResult(new DynamoResult<PutTerms>(terms, null));
-            var turn = await InTurnAsync(key, kind: nameof(ApplyAsync), _ => nothing, settings, cancellation).ConfigureAwait(false);
+            var place = new Turn<PutTerms>(kind: nameof(ApplyAsync));
+            var turn = await InTurnAsync(key, place, _ => nothing, settings, cancellation).ConfigureAwait(false);
             if (!turn.IsDone) return form.OrThrow(turn.Error);
             return await UpdateAsync(form, key, terms, settings, cancellation).ConfigureAwait(false);
         }
@@ -120,8 +122,8 @@ public sealed partial class DynamoClient
         RequestSettings? settings, CancellationToken cancellation)
         where T : class
     {
-        var takesTurns = !_options.IsNodeOwned || valueBytes >= MinBytesToTakeTurns || IsLinearizable(key.Bucket);
-        var write = takesTurns ? InTurnAsync(key, kind, readAndWrite, settings, cancellation) : readAndWrite(settings);
+        var takesTurns = !_options.IsNodeOwned || valueBytes >= MinBytesToTakeTurns || this.IsLinearizable(key.Bucket);
+        var write = takesTurns ? InTurnAsync(key, new Turn<T>(kind), readAndWrite, settings, cancellation) : readAndWrite(settings);
         return write.WaitAsync(cancellation);
     }
 

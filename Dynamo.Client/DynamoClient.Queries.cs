@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Dynamo.Client.Paging;
 using Dynamo.Client.Proxy;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Ring;
@@ -109,8 +110,8 @@ public sealed partial class DynamoClient
         // Fallbacks must not outvote the replica that has listed an item.
         void StartGets(QueryReply reply, Task<DynamoResult<GetResult>>?[] gets, int first)
         {
-            var primaries =
-                asked with { R = reply.R, PR = reply.R, IsQueried = PROf(least.Bucket, asked) == 0, IsBulk = true };
+            var library = asked.Library with { IsQueried = PROf(least.Bucket, asked) == 0, IsBulk = true };
+            var primaries = asked with { R = reply.R, PR = reply.R, Library = library };
             var disputed = Enumerable.Range(first, gets.Length - first).Where(i => reply.Items[i].Got is null);
             foreach (var index in disputed.Take(ItemGetsAtOnce))
                 gets[index] = TryGetAsync(KeyOf(reply.Items[index].SortKey), primaries, cancellation);

@@ -17,6 +17,10 @@ public sealed partial class DynamoClient
         ? TimeSpan.FromMilliseconds(directory.State.OptionsOf(bucket, directory.Defaults).TtlMs)
         : TimeSpan.Zero;
 
+    // Behind a decorator, an update knows neither the cluster nor the real name of its bucket.
+    private ResultForm<PutResult> WithTtlOf(DynamoKey key) =>
+        new(reply => ResultForm.Put.Of(reply) with { BucketTtl = TtlOf(key.Bucket) });
+
     private static long Checked(TimeSpan ttl)
     {
         // Zero means never, so a part of a millisecond must not become zero.
@@ -29,12 +33,13 @@ public sealed partial class DynamoClient
         WriteAsync(form, key, default, isDelete: false, DynamoContext.None, settings, cancellation, terms);
 
     private static PutTerms? TermsOfDelete(RequestSettings asked, PutTerms? terms) =>
-        asked.RemovesData ? terms ?? OfDataRemoval : terms;
+        asked.Library.RemovesData ? terms ?? OfDataRemoval : terms;
 
     private static PutTerms? TermsOfPut(RequestSettings asked, PutTerms? terms)
     {
         if (asked.Ttl is not { } ttl) return terms;
         terms ??= new PutTerms();
-        return asked.Expiry == ExpiryRule.Set ? terms with { TtlMs = Checked(ttl) } : terms with { Expiry = asked.Expiry };
+        var expiry = asked.Library.Expiry;
+        return expiry == ExpiryRule.Set ? terms with { TtlMs = Checked(ttl) } : terms with { Expiry = expiry };
     }
 }

@@ -2,7 +2,10 @@ using Akka.Actor;
 using Akka.Configuration;
 using Dynamo.Client.DataTypes;
 using Dynamo.Client.Proxy;
+using Dynamo.Client.Startup;
 using Dynamo.Client.Telemetry;
+using Dynamo.Client.Timing;
+using Dynamo.Client.Turns;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
@@ -35,10 +38,10 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
 
     // After the constructor, it changes only under its own lock, and not once the client is disposed.
     private readonly List<IActorRef> _actors = [];
-    private readonly Dictionary<CompletionQueue, Props> _proxyProps = [];
+    private readonly Dictionary<SiteConnection, Props> _proxyProps = [];
     private readonly CancellationTokenSource _closing = new();
     private readonly Random _random;
-    private readonly CompletionQueue _completions;
+    private readonly SiteConnection _firstSite;
     private readonly SiteChoice? _choice;
     private volatile bool _isDisposed;
 
@@ -51,8 +54,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         _ownsSystem = ownsSystem;
         _random = random;
         Clock = new(system, _closing.Token);
-        _turns = new KeyTurns(Clock);
-        _completions = StartProxy(options);
+        Turns = new KeyTurns(Clock);
+        _firstSite = StartProxy(options);
         if (options.Failover.Count > 0) _choice = StartFailover();
     }
 
@@ -70,8 +73,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         var client = Create(options);
         try
         {
-            var connected = client._choice?.WhenConnected ?? client._completions.WhenConnected;
-            var refused = client._completions.WhenRefused;
+            var connected = client._choice?.WhenConnected ?? client._firstSite.WhenConnected;
+            var refused = client._firstSite.WhenRefused;
             await Task.WhenAny(connected, refused).WaitAsync(options.Timeout, cancellation).ConfigureAwait(false);
             if (!connected.IsCompleted) throw new DynamoBadRequestException(await refused.ConfigureAwait(false));
             return client;
@@ -113,13 +116,6 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
 
     internal TimeSpan Timeout => _options.Timeout;
 
-    /// <summary>Another implementation is taken to have the default timeout.</summary>
-    internal static TimeSpan TimeoutOf(IDynamoClient client) => (client as DynamoClient)?.Timeout ?? new DynamoClientOptions().Timeout;
-
-    /// <summary>A random number other than 0. A real client's source is seeded in simulations.</summary>
-    internal static ulong NewIdOf(IDynamoClient client) =>
-        (client as DynamoClient)?.NextWriteId() ?? (ulong)Random.Shared.NextInt64(1, long.MaxValue);
-
     internal ILoggerFactory Loggers => _options.Loggers;
 
     internal ClientClock Clock { get; }
@@ -129,7 +125,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     internal bool HasCertificate => _options.Tls is not null;
 
     /// <summary>The first site's latest directory; null: no node of that site has responded yet.</summary>
-    internal ClusterDirectory? KnownDirectory => _completions.Directory;
+    internal ClusterDirectory? KnownDirectory => _firstSite.Directory;
 
     internal Task PauseAsync(TimeSpan time, CancellationToken cancellation) => Clock.PauseAsync(time, cancellation);
 
@@ -186,7 +182,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     /// <exception cref="DynamoException">See its derived types.</exception>
     public Task<PutResult> PutIfUnchangedAsync(
         DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        WriteAsync(ResultForm.Put, key, value, isDelete: false, context, settings, cancellation, IfUnchanged);
+        WriteAsync(WithTtlOf(key), key, value, isDelete: false, context, settings, cancellation, IfUnchanged);
 
     /// <summary>Deletes a key if the context has seen all that it holds; see <see cref="PutIfUnchangedAsync"/>.</summary>
     /// <inheritdoc cref="DeleteAsync" path="/param"/>
@@ -248,21 +244,21 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         Dispose();
     }
 
-    private CompletionQueue StartProxy(DynamoClientOptions options)
+    private SiteConnection StartProxy(DynamoClientOptions options)
     {
         var inline = options.ContinuesInline ? _system.Dispatchers.Lookup(WireConfig.Dispatcher) : null;
         // A simulation's virtual time allows no real thread.
         var isWatched = inline is null && !options.IsNodeOwned
             && _system.Scheduler is HashedWheelTimerScheduler or Remoting.TicklessScheduler;
-        var completions = new CompletionQueue(_system.Dispatchers.DefaultGlobalDispatcher, inline, isWatched ? Watchdog.Watch : null);
-        _proxyProps[completions] = ClientProxy.Props(options, new Random(_random.Next()), completions);
-        _actors.Add(_system.ActorOf(_proxyProps[completions]));
-        completions.Attach(_actors[^1]);
-        return completions;
+        var site = new SiteConnection(_system.Dispatchers.DefaultGlobalDispatcher, inline, isWatched ? Watchdog.Watch : null);
+        _proxyProps[site] = ClientProxy.Props(options, new Random(_random.Next()), site);
+        _actors.Add(_system.ActorOf(_proxyProps[site]));
+        site.Attach(_actors[^1]);
+        return site;
     }
 
     // Akka stops an actor for good if its restart fails, as in a full heap. A watcher could fail for the same reason.
-    private void RestartIfTerminated(CompletionQueue site)
+    private void RestartIfTerminated(SiteConnection site)
     {
         if (!site.IsProxyTerminated) return;
         lock (_actors)
@@ -288,7 +284,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         try
         {
             var get = new GetRequest(0, Stored(key), asked, 0)
-            { WantsMetadata = true, IsContextOnly = isContextOnly, IsQueried = asked.IsQueried, Stale = asked.Stale };
+            { WantsMetadata = true, IsContextOnly = isContextOnly, IsQueried = asked.Library.IsQueried, Stale = asked.Stale };
             return AskAsync(form, get, asked, cancellation);
         }
         catch (Exception e)
@@ -304,7 +300,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
 
     // A request can outlive its call: in a queue of the client or of remoting, or in an embedded node.
     private static ReadOnlyMemory<byte> Owned(ReadOnlyMemory<byte> value, RequestSettings? settings) =>
-        settings is { OwnsValue: true } ? value : value.ToArray();
+        settings is { Library.OwnsValue: true } ? value : value.ToArray();
 
     private Task<T> WriteOwnedAsync<T>(
         ResultForm<T> form, DynamoKey key, ReadOnlyMemory<byte> value, bool isDelete, DynamoContext context,
@@ -345,10 +341,10 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         if (asked.Validate() is { } bad) throw DynamoBadRequestException.Of(bad);
         if (asked.RequireLinearizable && request.BucketName != "")
             request = request with { RequiresLinearizable = true };
-        if (asked.RequiresSiblings && request is PutRequest) request = request with { RequiresSiblings = true };
+        if (asked.Library.RequiresSiblings && request is PutRequest) request = request with { RequiresSiblings = true };
         var wait = request is PutRequest ? asked.WaitFor : DatacenterWait.None;
-        if ((_choice is null || asked.StaysInFirstSite) && wait == DatacenterWait.None)
-            return SubmitAsync(asked.InSite ?? _completions, form, request, timeout, cancellation);
+        if ((_choice is null || asked.Library.StaysInFirstSite) && wait == DatacenterWait.None)
+            return SubmitAsync(asked.Library.InSite ?? _firstSite, form, request, timeout, cancellation);
         return Enum.IsDefined(wait) ? AskAcrossSitesAsync(form, request, wait, timeout, cancellation)
             : throw DynamoBadRequestException.Of(new($"WaitFor is {wait}: must be None, One or All", "wait-for"));
     }
@@ -365,7 +361,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     private static bool IsValid(TimeSpan timeout) => timeout > TimeSpan.Zero && timeout <= LongestTimeout;
 
     private Task<T> SubmitAsync<T>(
-        CompletionQueue site, ResultForm<T> form, ClientRequest request, TimeSpan timeout, CancellationToken cancellation)
+        SiteConnection site, ResultForm<T> form, ClientRequest request, TimeSpan timeout, CancellationToken cancellation)
     {
         RestartIfTerminated(site);
         var measured = MeasuredRequest.Begin(request);

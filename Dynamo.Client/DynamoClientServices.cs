@@ -1,3 +1,4 @@
+using Dynamo.Client.Startup;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -85,5 +86,5 @@ public static class DynamoClientServices
 
     /// <summary>The client behind any decorator; null if the program has none.</summary>
     internal static DynamoClient? RealClientIn(IServiceProvider provider) =>
-        provider.GetService<DynamoClient>() ?? provider.GetService<IDynamoClient>() as DynamoClient;
+        provider.GetService<DynamoClient>() ?? provider.GetService<IDynamoClient>()?.Undecorated;
 }

@@ -1,3 +1,4 @@
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Ring;
 

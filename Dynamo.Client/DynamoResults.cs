@@ -61,6 +61,9 @@ public sealed record PutResult(DynamoContext Context, int W, IReadOnlyList<Write
     /// The other data centres that confirmed the write; empty without <see cref="RequestSettings.WaitFor"/>.
     /// </summary>
     public IReadOnlyList<string> Datacenters { get; init; } = [];
+
+    /// <summary>For a put if unchanged, the TTL of its bucket as the client knew it. Zero: the bucket has none.</summary>
+    internal TimeSpan BucketTtl { get; init; }
 }
 
 /// <summary>How a condition was checked.</summary>

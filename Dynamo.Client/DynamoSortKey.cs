@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Client;

@@ -28,8 +28,8 @@ public sealed record DynamoWatch(string Bucket)
     /// <summary>Null: all.</summary>
     internal Core.Feeds.SliceSet? Slices { get; init; }
 
-    /// <inheritdoc cref="RequestSettings.InSite"/>
-    internal Proxy.CompletionQueue? InSite { get; init; }
+    /// <inheritdoc cref="Proxy.LibrarySettings.InSite"/>
+    internal Proxy.SiteConnection? InSite { get; init; }
 
     internal const int BytesPerRemembered = Core.Feeds.RecentEvents.EntryBytes;
 }

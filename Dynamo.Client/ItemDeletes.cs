@@ -1,3 +1,6 @@
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Paging;
+
 namespace Dynamo.Client;
 
 /// <summary>Deletes the items of a collection.</summary>

@@ -78,16 +78,9 @@ internal static class ReusedName
 
     private static async Task<ClusterSighting?> AskAsync(ActorSystem system, NodeAddress seed)
     {
-        try
-        {
-            var gossiper = NodePaths.GossiperAt(system, seed);
-            var directory = await system.AskFromOutside<ClusterDirectory>(gossiper, new DirectoryRequest(0), AskTimeout);
-            return new(directory.ClusterName, directory.Node, directory.State);
-        }
-        catch (AskTimeoutException)
-        {
-            return null;
-        }
+        var gossiper = NodePaths.GossiperAt(system, seed);
+        var directory = await system.AskFromOutside<ClusterDirectory>(gossiper, new DirectoryRequest(0), AskTimeout).OrNullOnTimeout();
+        return directory is null ? null : new(directory.ClusterName, directory.Node, directory.State);
     }
 
     private static void Save(string path, NodeId name)

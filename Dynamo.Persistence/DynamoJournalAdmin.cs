@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Sequencing;
 using Dynamo.Persistence.Store;

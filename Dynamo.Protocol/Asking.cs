@@ -47,6 +47,22 @@ internal static class Asking
         }
     }
 
+    /// <summary>For an ask whose timeout is no failure. Its continuations run where those of the ask would.</summary>
+    /// <returns>Null: no response came in time.</returns>
+    public static Task<T?> OrNullOnTimeout<T>(this Task<T> ask)
+        where T : class
+    {
+        var response = new TaskCompletionSource<T?>();
+        ask.ContinueWith(
+            ended =>
+            {
+                if (ended.Exception?.InnerException is AskTimeoutException) response.SetResult(null);
+                else response.SetFromTask(ended!);
+            },
+            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        return response.Task;
+    }
+
     /// <summary>What an ask fails with when no answer came in time.</summary>
     public static AskTimeoutException NoAnswer(IActorRef target, TimeSpan timeout) => new($"no answer from {target.Path} within {timeout.TotalSeconds:0.###}s");
 

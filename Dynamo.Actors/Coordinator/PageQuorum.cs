@@ -119,17 +119,7 @@ internal sealed class PageQuorum<TPage>
         return round.Length;
     }
 
-    private async Task<object?> AskAsync(IActorRef replica, IWireMessage request)
-    {
-        try
-        {
-            return await replica.Ask<object>(request, _timeout);
-        }
-        catch (AskTimeoutException)
-        {
-            return null;
-        }
-    }
+    private Task<object?> AskAsync(IActorRef replica, IWireMessage request) => replica.Ask<object>(request, _timeout).OrNullOnTimeout();
 
     private sealed record Replica(NodeId Node, IActorRef Actor, bool IsHealthy);
 }

@@ -93,14 +93,8 @@ internal sealed class Founder(
 
     private async Task<CandidateReport?> TryAskAsync(NodeAddress node)
     {
-        try
-        {
-            return await NodePaths.GossiperAt(context.System, node).Ask<object>(new CandidateQuery(), AskLimit) as CandidateReport;
-        }
-        catch (AskTimeoutException)
-        {
-            return null;
-        }
+        var response = await NodePaths.GossiperAt(context.System, node).Ask<object>(new CandidateQuery(), AskLimit).OrNullOnTimeout();
+        return response as CandidateReport;
     }
 
     private void OnResponses(Responses responses)

@@ -1,6 +1,7 @@
 using Akka.Event;
 using Dynamo.Actors.Background;
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
 using Dynamo.Client.Indexes;
 using Dynamo.Core.Indexes;
 

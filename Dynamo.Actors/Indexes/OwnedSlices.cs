@@ -1,5 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Client.Indexes;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;
 using Dynamo.Protocol;

@@ -26,14 +26,7 @@ internal sealed class StopStep(ActorSystem system, TimeSpan duration, Cancellati
     {
         var limit = AtMostTimeLeft(timeout ?? duration);
         if (limit <= TimeSpan.Zero) return null;
-        try
-        {
-            return await system.AskFromOutside<object>(target, request, limit, cancellation) as T;
-        }
-        catch (AskTimeoutException)
-        {
-            return null;
-        }
+        return await system.AskFromOutside<object>(target, request, limit, cancellation).OrNullOnTimeout() as T;
     }
 
     /// <summary>Changes the cluster's state, and waits until the node's live peers have the change.</summary>

@@ -38,15 +38,9 @@ internal sealed class TombstoneRound(DynamoSettings settings, ActorSystem system
         async Task<IEnumerable<(StorageKey, NodeId, HeldKey)>> StatesAsync(IGrouping<NodeId, StorageKey> keys)
         {
             var request = new KeyStatesRequest([.. keys]) { Basis = basis };
-            try
-            {
-                if ((await AskAsync<KeyStates>(keys.Key, request)).States is var states && states.Length == request.Keys.Length)
-                    return keys.Zip(states, (key, state) => (key, keys.Key, new HeldKey(state.Digest, state.IsVetoed)));
-            }
-            catch (AskTimeoutException)
-            {
-                // The failure detector reports the node.
-            }
+            var response = await AskAsync<KeyStates>(keys.Key, request).OrNullOnTimeout();
+            if (response?.States is { } states && states.Length == request.Keys.Length)
+                return keys.Zip(states, (key, state) => (key, keys.Key, new HeldKey(state.Digest, state.IsVetoed)));
             return keys.Select(key => (key, keys.Key, new HeldKey(0, IsVetoed: true)));
         }
     }

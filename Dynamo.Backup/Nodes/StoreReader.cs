@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;

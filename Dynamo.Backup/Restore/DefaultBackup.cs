@@ -1,5 +1,6 @@
 using Dynamo.Backup.Format;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Backup;
 using NamedBackup = (string Name, Dynamo.Backup.Format.Manifest Backup);
 

@@ -1,6 +1,7 @@
 using Dynamo.Backup.Format;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;

@@ -1,6 +1,8 @@
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Nodes;
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;

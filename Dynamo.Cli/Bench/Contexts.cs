@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Dynamo.Client;
+using Dynamo.Client.Turns;
 
 namespace Dynamo.Cli.Bench;
 

@@ -1,4 +1,7 @@
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Paging;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Bulk;
@@ -108,7 +111,7 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
 
     // With PR, a read during a change of N needs a majority of the former primaries.
     private RequestSettings StrictIn(string bucket) =>
-        settings with { PR = Math.Max(1, dynamo.PROf(bucket, settings)), IsBulk = true };
+        settings.AsBulk() with { PR = Math.Max(1, dynamo.PROf(bucket, settings)) };
 
     private async Task<(KeyRecord? Record, bool IsLate)> TimedReadAsync(DynamoKey key)
     {

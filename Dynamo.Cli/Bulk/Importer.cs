@@ -1,12 +1,14 @@
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Timing;
 
 namespace Dynamo.Cli.Bulk;
 
 /// <summary>Stores rows by the client's bulk call, so that the last row of a key wins.</summary>
 /// <param name="store">
-/// Makes one attempt to store a record, with a <see cref="RequestSettings.OnResent"/>; false if it has expired.
+/// Makes one attempt to store a record, with a <see cref="Client.Proxy.LibrarySettings.OnResent"/>; false if it has expired.
 /// </param>
 internal sealed class Importer(Func<KeyRecord, Action, Task<bool>> store, int inFlight, int maxErrors)
 {

@@ -1,5 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Client.DataTypes;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Buckets;
 
 namespace Dynamo.Cli.Bulk;

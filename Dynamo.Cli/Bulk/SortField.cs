@@ -1,5 +1,6 @@
 using Dynamo.Cli.Options;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Bulk;
 

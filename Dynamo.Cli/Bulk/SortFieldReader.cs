@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Dynamo.Cli.Options;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Bulk;

@@ -5,6 +5,7 @@ using Dynamo.Cli.Shared;
 using Dynamo.Cli.Shell;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Syntax;
 using Spectre.Console;
 
 namespace Dynamo.Cli.Commands;

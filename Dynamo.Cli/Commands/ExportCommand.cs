@@ -4,6 +4,8 @@ using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Access;
 
 namespace Dynamo.Cli.Commands;

@@ -104,7 +104,7 @@ internal sealed class ImportCommand
         };
         var dynamo = await _bulk.ConnectAsync(parsed, cancellation);
         var importer = new Importer(
-            (record, onResent) => new KeyReplacer(dynamo, settings with { OnResent = onResent }).ReplaceAsync(record),
+            (record, onResent) => new KeyReplacer(dynamo, settings.Notifying(onResent)).ReplaceAsync(record),
             _bulk.InFlight(parsed), parsed.GetValue(_maxErrors))
         {
             Clock = dynamo.Clock,

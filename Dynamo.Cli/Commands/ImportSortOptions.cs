@@ -3,6 +3,7 @@ using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Commands;
 

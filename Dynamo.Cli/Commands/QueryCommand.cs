@@ -6,6 +6,7 @@ using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Cli.Shell;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Commands;
 

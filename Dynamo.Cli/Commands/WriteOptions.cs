@@ -2,6 +2,7 @@ using System.CommandLine;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
+using Dynamo.Client.Timing;
 
 namespace Dynamo.Cli.Commands;
 

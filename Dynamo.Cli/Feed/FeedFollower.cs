@@ -1,6 +1,7 @@
 using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Access;
 using Dynamo.Core.Errors;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Options;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Options;
 

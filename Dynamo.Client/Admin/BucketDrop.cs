@@ -1,3 +1,6 @@
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Paging;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;

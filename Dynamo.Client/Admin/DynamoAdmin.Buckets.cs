@@ -1,3 +1,5 @@
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Dynamo.Client.Startup;
 using Dynamo.Core.Commands;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;

@@ -1,4 +1,6 @@
 using Akka.Actor;
+using Dynamo.Client.Startup;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Identity;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;

@@ -1,3 +1,4 @@
+using Dynamo.Client.Timing;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Replicas;

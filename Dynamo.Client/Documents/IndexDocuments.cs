@@ -1,5 +1,6 @@
 using Dynamo.Client.Admin;
 using Dynamo.Client.Indexes;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Client.Documents;
 

@@ -6,7 +6,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Client.Indexes;
 
 /// <summary>The cluster states of the nodes that have served lookups in another state than the client's. Thread-safe.</summary>
-internal sealed class CoordinatorStates(DynamoClient client, CompletionQueue? site)
+internal sealed class CoordinatorStates(DynamoClient client, SiteConnection? site)
 {
     private const int MaxStates = 8;
 

@@ -11,23 +11,17 @@ public sealed class DynamoIndex<T>
     private readonly IndexDefinition _definition;
     private readonly IndexHost _host;
     private readonly IndexFollower _follower;
-    private readonly IndexReader _reader;
-    private readonly IndexFreshness _freshness;
-    private readonly SharedCatchUp _catchUp;
+    private readonly OpenFunctionIndex _open;
     private readonly Func<IndexLag> _startLag;
     private volatile IndexLag? _lag;
 
-    internal DynamoIndex(DynamoClient client, FunctionDefinition<T> definition, string name, int version)
+    internal DynamoIndex(DynamoClient client, FunctionDefinition<T> definition, string name, IndexOptions options)
     {
         (_client, _definition, _host) = (client, definition, new ApplicationHost(client, definition));
-        (_follower, _reader) = (new(client, definition, _host, new(definition, _host)), new(client, definition));
-        _freshness = new(client, definition);
-        _catchUp = new(client, definition, () => _follower.FollowAsync(applied: null, CancellationToken.None));
-        _startLag = () => new(client, definition.Bucket, name, version);
+        _follower = new(client, definition, _host, new(definition, _host));
+        _open = new(client, definition, _follower) { AllowsStale = options.AllowStale };
+        _startLag = () => new(client, definition.Bucket, name, options.Version);
     }
-
-    /// <inheritdoc cref="IndexOptions.AllowStale"/>
-    internal bool AllowsStale { get; init; }
 
     /// <summary>
     /// The time since <see cref="RunAsync"/> was last caught up, or since it began; null: it does not run here. An idle
@@ -61,30 +55,13 @@ public sealed class DynamoIndex<T>
     /// <param name="token">The previous page's token, or empty for the first page.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <inheritdoc cref="FindAsync" path="/exception"/>
-    public async Task<IndexPage<T>> FindPageAsync(
-        string term, Func<DynamoQuery, DynamoQuery>? select = null, string token = "", CancellationToken cancellation = default)
-    {
-        var deadline = _client.Now + _client.Timeout;
-        Func<Task>? catchUp = AllowsStale ? null : () => _catchUp.JoinAsync(deadline, cancellation);
-        return await IndexReader.WhenReadyAsync(_client, deadline, ReadAsync, cancellation).ConfigureAwait(false);
-
-        async Task<IndexPage<T>> ReadAsync()
-        {
-            var mayBeStale = await _freshness.PrepareLookupAsync(catchUp, party: null, cancellation).ConfigureAwait(false);
-            var (records, next) = await _reader.PageAsync(new(term, select), token, cancellation).ConfigureAwait(false);
-            // The page has shown that the index is complete, so every record has been tried.
-            var unreadable = await _reader.FindUnreadableAsync(layout => new(layout.Unreadable), _ => true, cancellation)
-                .ConfigureAwait(false);
-            if (unreadable is not null && !AllowsStale) throw Refusal(unreadable);
-            mayBeStale |= unreadable is not null;
-            var matches = records.Select(record => FunctionDefinition<T>.MatchOf(record).Marked(mayBeStale));
-            return new([.. matches], next) { MayBeStale = mayBeStale };
-        }
-    }
+    public Task<IndexPage<T>> FindPageAsync(
+        string term, Func<DynamoQuery, DynamoQuery>? select = null, string token = "", CancellationToken cancellation = default) =>
+        new FunctionLookup<T>(_client, _open, new(term, select), token, cancellation).RunAsync();
 
     /// <summary>Reads the state that the followers of all instances have saved.</summary>
     /// <inheritdoc cref="SweepAsync" path="/exception"/>
-    public Task<IndexStatus> StatusAsync(CancellationToken cancellation = default) => _reader.StatusAsync(cancellation);
+    public Task<IndexStatus> StatusAsync(CancellationToken cancellation = default) => _open.Reader.StatusAsync(cancellation);
 
     /// <summary>
     /// Returns once lookups find every write that a majority of its primaries held before this call. The call indexes
@@ -92,7 +69,7 @@ public sealed class DynamoIndex<T>
     /// </summary>
     /// <exception cref="DynamoException">The bucket has no feed, or a majority is missing. Progress is kept.</exception>
     public Task CatchUpAsync(CancellationToken cancellation = default) =>
-        _freshness.CatchUpAsync(() => _follower.FollowAsync(applied: null, cancellation));
+        _open.Freshness.CatchUpAsync(() => _follower.FollowAsync(applied: null, cancellation));
 
     /// <summary>
     /// Keeps the index current, and sweeps it, until it is cancelled. Failures of the cluster are logged and retried. Any
@@ -130,9 +107,4 @@ public sealed class DynamoIndex<T>
     /// <inheritdoc cref="SweepAsync" path="/exception"/>
     public Task DropAsync(CancellationToken cancellation = default) =>
         new IndexSweeper(_client, _definition, _host, cancellation).DropAsync();
-
-    private DynamoFormatException Refusal(IndexedRecord unreadable) => new(
-        $"the index {_definition} cannot read the record {unreadable.Change.Key}, which may match ({unreadable.Failure}): "
-        + "repair or delete the record, or set IndexOptions.AllowStale",
-        unreadable.Change.Result.Context);
 }

@@ -26,10 +26,7 @@ public static class DynamoIndexes
             throw new ArgumentException($"the name of an index must have 1 to {MaxNameLength} characters", nameof(name));
         if (options.SweepInterval is { TotalSeconds: < 1 } or { TotalDays: > 365 })
             throw new ArgumentException("SweepInterval must be from 1 second to 365 days", nameof(options));
-        return new(ClientOf(bucket), new(bucket, name, terms, options), name, options.Version)
-        {
-            AllowsStale = options.AllowStale,
-        };
+        return new(ClientOf(bucket), new(bucket, name, terms, options), name, options);
     }
 
     /// <summary>
@@ -39,7 +36,7 @@ public static class DynamoIndexes
     public static DeclaredIndex DeclaredIndex(this IDynamoClient client, string bucket, string name)
     {
         ArgumentNullException.ThrowIfNull(client);
-        DeclaredLookups.CheckNames(bucket, name);
+        DeclaredLookup.CheckNames(bucket, name);
         return new(client, bucket, name);
     }
 
@@ -68,7 +65,7 @@ public static class DynamoIndexes
         // AddHostedService would keep only the first index of each type.
         .AddSingleton<IHostedService>(provider => new Service<T>(provider.GetRequiredKeyedService<DynamoIndex<T>>(name)));
 
-    private static DynamoClient ClientOf<T>(DynamoBucket<T> bucket) => bucket.Client as DynamoClient
+    private static DynamoClient ClientOf<T>(DynamoBucket<T> bucket) => bucket.Client.Undecorated
         ?? throw new ArgumentException(
             $"an index by a function needs a DynamoClient (got {bucket.Client.GetType().Name})", nameof(bucket));
 

@@ -1,3 +1,4 @@
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Indexes;
 using Dynamo.Protocol;
 
@@ -20,10 +21,10 @@ internal sealed class FieldCheck(DynamoClient client, ClusterDirectory here, str
     private readonly Dictionary<string, TextSortSample> _textSorts = [];
     private int _sampled;
 
-    /// <inheritdoc cref="RequestSettings.Party"/>
+    /// <inheritdoc cref="Proxy.LibrarySettings.Party"/>
     public object? Party { get; init; }
 
-    private RequestSettings Fresh => new() { AllowStale = false, Party = Party };
+    private RequestSettings Fresh => RequestSettings.Fresh(null).For(Party);
 
     /// <param name="indexes">Declared indexes of the bucket.</param>
     /// <returns>The name of each index that has a finding, and the finding.</returns>
@@ -102,7 +103,7 @@ internal sealed class FieldCheck(DynamoClient client, ClusterDirectory here, str
 
         var layout = open.Definition.LayoutIn(here.ClusterName);
         var unreadable = layout.EntryOf(new("any", bucket), FieldTerms.UnreadableKey, default).Bytes;
-        var majority = IndexStore.MajorityOf(here, layout.Bucket) with { Party = Party };
+        var majority = IndexStore.MajorityOf(here, layout.Bucket).For(Party);
         var found = Entries.None;
         for (string? token = ""; token is not null;)
         {

@@ -9,7 +9,7 @@ internal abstract class IndexDefinition(string bucket, string name, string versi
     public string Bucket => bucket;
 
     /// <summary>The client's site that has this index; null: its first one.</summary>
-    public CompletionQueue? Site { get; init; }
+    public SiteConnection? Site { get; init; }
 
     /// <summary>False: a record has at most one entry for each term.</summary>
     public virtual bool MayHaveSortKeys => true;

@@ -1,3 +1,5 @@
+using Dynamo.Client.Timing;
+
 namespace Dynamo.Client.Indexes;
 
 /// <summary>Runs the background work of an index.</summary>

@@ -45,7 +45,7 @@ public sealed record IndexQuery(string Term)
     /// <summary>How long to wait for a build or a catch-up; null: the client's timeout.</summary>
     public TimeSpan? Timeout { get; init; }
 
-    /// <inheritdoc cref="RequestSettings.Party"/>
+    /// <inheritdoc cref="Proxy.LibrarySettings.Party"/>
     internal object? Party { get; init; }
 
     internal bool IsUnreadable { get; private init; }

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
+using Dynamo.Client.Paging;
 using Dynamo.Client.Proxy;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;
@@ -12,7 +14,7 @@ internal sealed record IndexSelection(string Term, Func<DynamoQuery, DynamoQuery
     /// <summary>A further condition on the records that have the term.</summary>
     public Func<IndexedRecord, bool> Filter { get; init; } = _ => true;
 
-    /// <inheritdoc cref="RequestSettings.Party"/>
+    /// <inheritdoc cref="LibrarySettings.Party"/>
     public object? Party { get; init; }
 }
 
@@ -22,7 +24,6 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
     // The records that a lookup reads at once.
     private const int MaxBatchBytes = 2 << 20, MaxBatchRecords = 500;
     private const int FirstUnreadableEntries = 20;
-    private static readonly TimeSpan FirstPoll = TimeSpan.FromMilliseconds(20), LastPoll = TimeSpan.FromMilliseconds(250);
 
     private readonly EntryChecks _checks = new(client, definition);
     private readonly CoordinatorStates _states = new(client, definition.Site);
@@ -30,23 +31,6 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
     // The origin and the fill for which the last checkpoint that was read was complete.
     private volatile string? _completeFor;
     private volatile int _recordBytes = 64 << 10;
-
-    /// <summary>Repeats a call while it fails because the index is incomplete.</summary>
-    public static async Task<T> WhenReadyAsync<T>(
-        DynamoClient client, TimeSpan deadline, Func<Task<T>> call, CancellationToken stop)
-    {
-        for (var pause = FirstPoll; ; pause = pause * 2 < LastPoll ? pause * 2 : LastPoll)
-        {
-            try
-            {
-                return await call().ConfigureAwait(false);
-            }
-            catch (DynamoUnavailableException e) when (e.Code == FailureCodes.IndexNotReady && client.Now + pause < deadline)
-            {
-                await client.PauseAsync(pause, stop).ConfigureAwait(false);
-            }
-        }
-    }
 
     /// <summary>Joins pages, which a function reads by their size and token.</summary>
     public static async IAsyncEnumerable<T> AllAsync<T>(
@@ -134,7 +118,7 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
     /// <param name="entries">Selects entries of unreadable records.</param>
     /// <param name="isWanted">Judges each such record.</param>
     /// <param name="stop">Cancels the search.</param>
-    /// <param name="party">See <see cref="RequestSettings.Party"/>.</param>
+    /// <param name="party">See <see cref="LibrarySettings.Party"/>.</param>
     public async Task<IndexedRecord?> FindUnreadableAsync(
         Func<IndexLayout, DynamoQuery> entries, Func<IndexedRecord, bool> isWanted, CancellationToken stop,
         object? party = null)

@@ -1,4 +1,8 @@
 using System.Text;
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Paging;
+using Dynamo.Client.Proxy;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
@@ -27,15 +31,9 @@ internal sealed class IndexStore
     {
         (_client, _definition, _stop, _site) = (client, definition, stop, site);
         Layout = definition.LayoutIn(site.ClusterName);
-        Majority = MajorityOf(site, Layout.Bucket) with { InSite = definition.Site, Party = party };
-        _fresh = new()
-        {
-            AllowStale = false,
-            IsBulk = true,
-            StaysInFirstSite = true,
-            InSite = definition.Site,
-            Party = party,
-        };
+        var library = new LibrarySettings { IsBulk = true, StaysInFirstSite = true, InSite = definition.Site, Party = party };
+        Majority = MajorityOf(site, Layout.Bucket) with { Library = library };
+        _fresh = new() { AllowStale = false, Library = library };
         _fill = BucketFill.Of(State, site.ClusterName, definition.Bucket);
         WhyFilling = _fill.WhyOpen(client.WallMs);
         _retry = new(client.Clock, stop) { MaxAttempts = MaxAttempts, RetriesConflicts = true };
@@ -45,8 +43,8 @@ internal sealed class IndexStore
 
     public RequestSettings Majority { get; }
 
-    /// <inheritdoc cref="RequestSettings.Party"/>
-    public object? Party => Majority.Party;
+    /// <inheritdoc cref="LibrarySettings.Party"/>
+    public object? Party => Majority.Library.Party;
 
     public ClusterState State => _site.State;
 
@@ -101,7 +99,7 @@ internal sealed class IndexStore
     /// <summary>Counts the majority itself where a coordinator cannot: with fewer than N nodes.</summary>
     public static RequestSettings MajorityOf(ClusterDirectory site, string bucket)
     {
-        var settings = RequestSettings.Majority with { IsBulk = true };
+        var settings = RequestSettings.Majority.AsBulk();
         var nodes = site.State.Ring.To.IsNone ? int.MaxValue : site.State.Ring.To.Nodes.Count;
         var n = site.State.OptionsOf(bucket, site.Defaults).Quorum.N;
         if (nodes >= n) return settings;

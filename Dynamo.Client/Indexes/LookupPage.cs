@@ -1,3 +1,4 @@
+using Dynamo.Client.Paging;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Client.Indexes;

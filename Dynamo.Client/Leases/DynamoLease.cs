@@ -1,3 +1,5 @@
+using Dynamo.Client.Timing;
+
 namespace Dynamo.Client.Leases;
 
 /// <summary>A lease that renews itself until it is disposed or lost. Made by <see cref="DynamoLeases.TakeLeaseAsync"/>.</summary>

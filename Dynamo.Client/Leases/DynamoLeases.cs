@@ -1,3 +1,4 @@
+using Dynamo.Client.Timing;
 using Dynamo.Core.Buckets;
 
 namespace Dynamo.Client.Leases;
@@ -32,7 +33,7 @@ public static class DynamoLeases
         var isEndless = waitFor == Timeout.InfiniteTimeSpan;
         if (!isEndless) ArgumentOutOfRangeException.ThrowIfLessThan(waitFor, TimeSpan.Zero);
         var key = new LeaseKey(client, bucket, name, CheckedTtl(ttl ?? DefaultTtl, nameof(ttl)));
-        var clock = ClientClock.Of(client);
+        var clock = client.Clock;
         var began = clock.Now;
         var retry = new Retry(clock, cancellation) { Limit = isEndless || waitFor > MinRetryTime ? waitFor : MinRetryTime };
         try

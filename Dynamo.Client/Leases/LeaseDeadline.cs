@@ -1,3 +1,5 @@
+using Dynamo.Client.Timing;
+
 namespace Dynamo.Client.Leases;
 
 /// <summary>

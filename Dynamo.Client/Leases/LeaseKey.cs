@@ -1,3 +1,4 @@
+using Dynamo.Client.Timing;
 using Dynamo.Client.Typed;
 
 namespace Dynamo.Client.Leases;
@@ -18,9 +19,9 @@ internal sealed class LeaseKey(IDynamoClient client, string bucket, string name,
     private static readonly IConflictResolver<long> HighestFence = ConflictResolver.Of<long>(fences => fences.Max());
 
     private readonly DynamoBucket<string> _leases = client.Bucket(bucket, DynamoCodec.Text, OnlyHolder).RequireLinearizable();
-    private readonly ClientClock _clock = ClientClock.Of(client);
+    private readonly ClientClock _clock = client.Clock;
     private readonly RequestSettings _expiring = RequestSettings.Permanent with { Ttl = ttl };
-    private readonly string _holder = $"{Environment.MachineName}/{DynamoClient.NewIdOf(client):x16}";
+    private readonly string _holder = $"{Environment.MachineName}/{client.NewId():x16}";
     private bool _mayHold;
 
     public TimeSpan Ttl => ttl;
@@ -47,7 +48,7 @@ internal sealed class LeaseKey(IDynamoClient client, string bucket, string name,
     public async Task TryReleaseAsync()
     {
         if (!_mayHold) return;
-        var retry = new Retry(_clock, CancellationToken.None) { Limit = DynamoClient.TimeoutOf(client), RetriesConflicts = true };
+        var retry = new Retry(_clock, CancellationToken.None) { Limit = client.Timeout, RetriesConflicts = true };
         try
         {
             await retry.RunAsync(ReleaseAsync).ConfigureAwait(false);

@@ -43,7 +43,7 @@ public static class DynamoFeedProcessors
 
         services.TryAddScoped<THandler>();
         services.AddKeyedSingleton(name, (provider, _) =>
-            new ProcessorHealth(ClientClock.Of(SourceIn(provider).Client), bucket, name));
+            new ProcessorHealth(SourceIn(provider).Client.Clock, bucket, name));
         services.AddHealthChecks().Add(new HealthCheckRegistration($"dynamo-feed-{name}", HealthIn, failureStatus: null, tags: null));
         // AddHostedService would keep only the first processor of each type.
         return services.AddSingleton<IHostedService>(provider => new Service<T>(new(

@@ -1,4 +1,5 @@
 using Dynamo.Client.Leases;
+using Dynamo.Client.Timing;
 using Dynamo.Client.Typed;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Feeds;
@@ -15,7 +16,7 @@ internal sealed class FeedProcessor<T>(
     // An instance that waits for the lease reads the lag this often.
     private static readonly TimeSpan StandbyInterval = TimeSpan.FromSeconds(5);
 
-    private readonly ClientClock _clock = ClientClock.Of(source.Client);
+    private readonly ClientClock _clock = source.Client.Clock;
 
     private readonly DynamoCollection<Checkpoint> _items = source.Client
         .Bucket(options.LeaseBucket, DynamoCodec.Document<Checkpoint>(), Checkpoint.Resolver)

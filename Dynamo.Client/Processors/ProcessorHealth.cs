@@ -1,4 +1,5 @@
 using Dynamo.Client.Telemetry;
+using Dynamo.Client.Timing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Dynamo.Client.Processors;

@@ -17,7 +17,7 @@ internal sealed class BlockedCaller : ICompleter
         where T : Task
     {
         var (caller, outer, context) = (new BlockedCaller(), t_current, SynchronizationContext.Current);
-        CompletionQueue.NoteBlockedThread();
+        SiteConnection.NoteBlockedThread();
         t_current = caller;
         // With a context, .NET would queue continuations to it or to the pool.
         SynchronizationContext.SetSynchronizationContext(null);

@@ -23,7 +23,7 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
     public CancellationToken Cancellation { get; } = cancellation;
 
     /// <summary>Null: a pool thread completes the call.</summary>
-    public ICompleter? Completer { get; } = (request.Quorum as RequestSettings)?.Completer ?? BlockedCaller.Current;
+    public ICompleter? Completer { get; } = (request.Quorum as RequestSettings)?.Library.Completer ?? BlockedCaller.Current;
 
     /// <summary>
     /// The write was made on the response to a get of its key, so it finishes an operation that has begun.
@@ -89,7 +89,7 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
 
     /// <summary>The steps of a long read time out only if no data arrives. Other requests keep their deadline.</summary>
     public bool WaitsForSlowLinks(TimeSpan now) => now - Made < DynamoClient.LongestTimeout
-        && Request is QueryRequest or ListRequest or GetRequest { Quorum: RequestSettings { IsBulk: true } };
+        && Request is QueryRequest or ListRequest or GetRequest { Quorum: RequestSettings { Library.IsBulk: true } };
 
     /// <summary>The call has begun, and goes to a node that was chosen for it: see <see cref="Router.Sharing"/>.</summary>
     /// <returns>The node's time limit.</returns>
@@ -141,7 +141,7 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
 
     private void ReportResend()
     {
-        if (Request.Quorum is RequestSettings { OnResent: { } onResent } && Tries > 1 && Route.MayBeDoneElsewhere) onResent();
+        if (Request.Quorum is RequestSettings { Library.OnResent: { } onResent } && Tries > 1 && Route.MayBeDoneElsewhere) onResent();
     }
 
     private CallRoute NewRoute()

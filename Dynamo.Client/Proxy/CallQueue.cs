@@ -35,7 +35,7 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
 
     public CallLane LaneOf(Call call, bool waitsForSlowNode, TimeSpan now)
     {
-        var party = (call.Request.Quorum as RequestSettings)?.Party;
+        var party = (call.Request.Quorum as RequestSettings)?.Library.Party;
         if (party is null && !waitsForSlowNode) return _own;
         ref var lane = ref CollectionsMarshal.GetValueRefOrAddDefault(_lanes, (party, waitsForSlowNode), out _);
         lane ??= new(random, waitsForSlowNode);

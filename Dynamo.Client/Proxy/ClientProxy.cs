@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
+using Dynamo.Client.Startup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Membership;
@@ -12,7 +13,7 @@ using Dynamo.Remoting;
 namespace Dynamo.Client.Proxy;
 
 /// <summary>
-/// A local proxy for the cluster: takes <see cref="Call"/>s from its <see cref="CompletionQueue"/> and sends each to a replica of its key, and to the next one on
+/// A local proxy for the cluster: takes <see cref="Call"/>s from its <see cref="SiteConnection"/> and sends each to a replica of its key, and to the next one on
 /// failure (client-driven coordination, section 6.4 of the paper). It learns ring and members through ClusterClient from any contact, and tracks their
 /// changes. Core/Calls makes the decisions.
 /// </summary>
@@ -33,7 +34,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private static readonly TimeSpan HedgeInterval = TimeSpan.FromMilliseconds(10);
     private readonly DynamoClientOptions _options;
-    private readonly CompletionQueue _completions;
+    private readonly SiteConnection _completions;
     private readonly ClusterAccess _cluster;
     private readonly Router _router;
     private readonly IndexedSet<Call> _calls = new();
@@ -53,7 +54,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private bool _isFlushQueued;
     private bool _isHedgeTimerSet;
 
-    public ClientProxy(DynamoClientOptions options, Random random, CompletionQueue completions)
+    public ClientProxy(DynamoClientOptions options, Random random, SiteConnection completions)
     {
         _options = options;
         _completions = completions;
@@ -71,7 +72,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(DynamoClientOptions options, Random random, CompletionQueue completions) =>
+    public static Props Props(DynamoClientOptions options, Random random, SiteConnection completions) =>
         Akka.Actor.Props.Create(() => new ClientProxy(options, random, completions))
             .WithDispatcher(options.ProxyDispatcher ?? WireConfig.Dispatcher);
 

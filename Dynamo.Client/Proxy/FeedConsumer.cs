@@ -1,3 +1,4 @@
+using Dynamo.Client.Paging;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Akka.Actor;
+using Dynamo.Client.Startup;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -13,7 +14,7 @@ namespace Dynamo.Client.Proxy;
 /// Requests to different members may run at once.
 /// </summary>
 internal sealed class FeedMembers(
-    ActorSystem system, CompletionQueue site, DynamoClientOptions options,
+    ActorSystem system, SiteConnection site, DynamoClientOptions options,
     ConcurrentDictionary<NodeId, FeedReadGate> gates, CancellationToken stop)
 {
     private static readonly TimeSpan RelayFor = TimeSpan.FromSeconds(30);
@@ -23,7 +24,7 @@ internal sealed class FeedMembers(
     private readonly ConcurrentDictionary<NodeId, TimeSpan> _heardAt = [];
     private readonly ConcurrentDictionary<NodeId, TimeSpan> _relayedAt = [];
 
-    /// <inheritdoc cref="RequestSettings.Party"/>
+    /// <inheritdoc cref="LibrarySettings.Party"/>
     public object? Party { get; init; }
 
     public TimeSpan Now => system.Scheduler.MonotonicClock;

@@ -62,18 +62,9 @@ internal sealed class ReplicationWait(
     private DynamoResult<PutResult> Failed(string rest) =>
         new(null, new DynamoReplicationException($"the write is stored in {cluster.ClusterName} {rest}", Receipt, _missing));
 
-    private async Task<object?> AskAsync(Member node, TimeSpan wait, TimeSpan timeout, CancellationToken cancellation)
+    private Task<object?> AskAsync(Member node, TimeSpan wait, TimeSpan timeout, CancellationToken cancellation)
     {
-        try
-        {
-            var request = new RemoteWait(key, stored.Context.Token, needsAll, (int)wait.TotalMilliseconds);
-            return await system.AskFromOutside<object>(
-                NodePaths.LinksAt(system, node.Address), request, timeout, cancellation)
-                .ConfigureAwait(false);
-        }
-        catch (AskTimeoutException)
-        {
-            return null;
-        }
+        var request = new RemoteWait(key, stored.Context.Token, needsAll, (int)wait.TotalMilliseconds);
+        return system.AskFromOutside<object>(NodePaths.LinksAt(system, node.Address), request, timeout, cancellation).OrNullOnTimeout();
     }
 }

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Dynamo.Client.Proxy;
 
 /// <summary>The data centre in use by a client with failover. Thread-safe.</summary>
-internal sealed partial class SiteChoice(CompletionQueue[] sites, ActorSystem system, ILogger log)
+internal sealed partial class SiteChoice(SiteConnection[] sites, ActorSystem system, ILogger log)
 {
     private readonly SiteView?[] _views = new SiteView?[sites.Length];
     private readonly TimeSpan?[] _lastWrites = new TimeSpan?[sites.Length];
@@ -18,13 +18,13 @@ internal sealed partial class SiteChoice(CompletionQueue[] sites, ActorSystem sy
     private volatile SiteRoute? _route;
 
     /// <summary>Null until each site has responded or timed out: only its peers can tell that a site was rebuilt.</summary>
-    public CompletionQueue? Current => _route is { } route ? sites[route.Site] : null;
+    public SiteConnection? Current => _route is { } route ? sites[route.Site] : null;
 
     public Task WhenConnected => _connected.Task;
 
     private TimeSpan Now => system.Scheduler.MonotonicClock;
 
-    public void Report(CompletionQueue site, SiteView view)
+    public void Report(SiteConnection site, SiteView view)
     {
         lock (_gate)
         {
@@ -41,7 +41,7 @@ internal sealed partial class SiteChoice(CompletionQueue[] sites, ActorSystem sy
     }
 
     /// <summary>Lets a site's proxy follow a cluster of another id, once another site lists that cluster as active.</summary>
-    public void Introduce(CompletionQueue site, ClusterDirectory stranger, LinkState links)
+    public void Introduce(SiteConnection site, ClusterDirectory stranger, LinkState links)
     {
         lock (_gate)
         {
@@ -51,14 +51,14 @@ internal sealed partial class SiteChoice(CompletionQueue[] sites, ActorSystem sy
         }
     }
 
-    public void Count(CompletionQueue site, bool isWrite, bool hasFailed)
+    public void Count(SiteConnection site, bool isWrite, bool hasFailed)
     {
         var (counts, i) = (isWrite ? _writes : _reads, IndexOf(site));
         lock (_gate) counts[i] = counts[i].Add(hasFailed);
     }
 
     /// <summary>Returns the counts since the last call.</summary>
-    public (RequestCounts Reads, RequestCounts Writes) TakeCounts(CompletionQueue site)
+    public (RequestCounts Reads, RequestCounts Writes) TakeCounts(SiteConnection site)
     {
         var i = IndexOf(site);
         lock (_gate)
@@ -74,7 +74,7 @@ internal sealed partial class SiteChoice(CompletionQueue[] sites, ActorSystem sy
     /// The site to which the client is moving or has moved meanwhile. The caller waits until the write is there, or calls
     /// <see cref="Unconfirmed"/>. Null: there is nothing to wait for.
     /// </returns>
-    public string? Acknowledged(CompletionQueue site, StorageKey key)
+    public string? Acknowledged(SiteConnection site, StorageKey key)
     {
         lock (_gate)
         {
@@ -87,12 +87,12 @@ internal sealed partial class SiteChoice(CompletionQueue[] sites, ActorSystem sy
     }
 
     /// <summary>Notes a write that may be in this site alone.</summary>
-    public void Unconfirmed(CompletionQueue site)
+    public void Unconfirmed(SiteConnection site)
     {
         lock (_gate) _lastWrites[IndexOf(site)] = Now;
     }
 
-    private int IndexOf(CompletionQueue site) => Array.IndexOf(sites, site);
+    private int IndexOf(SiteConnection site) => Array.IndexOf(sites, site);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "requests now go to data centre {Datacenter}")]
     private static partial void Switched(ILogger log, string datacenter);

@@ -12,7 +12,7 @@ namespace Dynamo.Client.Proxy;
 /// Polls a quorum of one data centre's nodes for their links, and all nodes after a round without a quorum. One node is also
 /// asked which of its peers are down, and these are polled too.
 /// </summary>
-internal sealed class SiteProbe(CompletionQueue site, SiteChoice choice, DynamoClientOptions options)
+internal sealed class SiteProbe(SiteConnection site, SiteChoice choice, DynamoClientOptions options)
     : UntypedActor, IWithTimers
 {
     // An outage is detected before the first request that it hits has timed out.
@@ -31,7 +31,7 @@ internal sealed class SiteProbe(CompletionQueue site, SiteChoice choice, DynamoC
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(CompletionQueue site, SiteChoice choice, DynamoClientOptions options) =>
+    public static Props Props(SiteConnection site, SiteChoice choice, DynamoClientOptions options) =>
         Akka.Actor.Props.Create(() => new SiteProbe(site, choice, options));
 
     protected override void PreStart()

@@ -1,3 +1,4 @@
+using Dynamo.Client.Syntax;
 using Dynamo.Client.Typed;
 using Dynamo.Core.Access;
 using Dynamo.Core.Buckets;

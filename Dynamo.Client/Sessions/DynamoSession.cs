@@ -1,4 +1,5 @@
 using Dynamo.Client.DataTypes;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Sessions;
 using Dynamo.Core.Versioning;
@@ -30,7 +31,7 @@ public sealed class DynamoSession
     private readonly Lock _gate = new();
     private readonly ClientClock _clock;
 
-    internal DynamoSession(IDynamoClient client) => (_client, _clock) = (client, ClientClock.Of(client));
+    internal DynamoSession(IDynamoClient client) => (_client, _clock) = (client, client.Clock);
 
     private TimeSpan Now => _clock.Now;
 
@@ -44,12 +45,13 @@ public sealed class DynamoSession
     {
         // Refuses one key too many before anything is sent.
         ContextOf(key);
-        var limit = settings?.Timeout ?? DynamoClient.TimeoutOf(_client);
+        var limit = settings?.Timeout ?? _client.Timeout;
         var began = Now;
         var got = await _client.GetAsync(key, settings, cancellation).ConfigureAwait(false);
-        for (var pause = FirstPause; !TrySee(key, got); pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
+        for (var failures = 1; !TrySee(key, got); failures++)
         {
-            await _clock.PauseAsync(pause, cancellation).ConfigureAwait(false);
+            var retry = new Retry(_clock, cancellation) { FirstPause = FirstPause, MaxPause = MaxPause };
+            await retry.BackOffAsync(failures).ConfigureAwait(false);
             got = await GetAgainAsync(key, settings, limit - (Now - began), cancellation).ConfigureAwait(false)
                 ?? throw new DynamoStaleException(key, limit);
         }

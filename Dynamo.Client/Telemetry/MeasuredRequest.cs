@@ -52,7 +52,7 @@ internal sealed class MeasuredRequest
     /// <param name="result">Of the marked request.</param>
     /// <param name="call">The call that carries the request.</param>
     /// <param name="site">Knows the addresses of the nodes.</param>
-    public async Task<T> EndAsync<T>(Task<T> result, Call call, CompletionQueue site)
+    public async Task<T> EndAsync<T>(Task<T> result, Call call, SiteConnection site)
     {
         Exception? thrown = null;
         try
@@ -70,7 +70,7 @@ internal sealed class MeasuredRequest
         }
     }
 
-    private void End(Call call, Exception? thrown, CompletionQueue site)
+    private void End(Call call, Exception? thrown, SiteConnection site)
     {
         var seconds = Stopwatch.GetElapsedTime(_began).TotalSeconds;
         // A failure may also be a part of the result; and a caller that gives up is gone before the call has its outcome.

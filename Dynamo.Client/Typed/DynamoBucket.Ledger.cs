@@ -17,5 +17,5 @@ public sealed partial class DynamoBucket<T>
         new(RequireLinearizable(), NotNull.Of(key), NotNull.Of(lines), new(NotNull.Of(getLog), NotNull.Of(setLog)));
 
     /// <summary>As far as this view and its client know.</summary>
-    internal bool IsLinearizable => RequiresLinearizable || (_client is DynamoClient own && own.IsLinearizable(Name));
+    internal bool IsLinearizable => RequiresLinearizable || _client.IsLinearizable(Name);
 }

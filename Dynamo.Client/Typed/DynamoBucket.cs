@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Dynamo.Client.Bulk;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
 
@@ -294,7 +295,8 @@ public sealed partial class DynamoBucket<T>
     {
         if (RequiresLinearizable) return (settings ?? RequestSettings.Default) with { RequireLinearizable = true };
         if (Needs?.Conflicts != ConflictMode.Siblings) return settings;
-        return (settings ?? RequestSettings.Default) with { RequiresSiblings = true };
+        settings ??= RequestSettings.Default;
+        return settings with { Library = settings.Library with { RequiresSiblings = true } };
     }
 
     private async Task<Versioned<T>> AlwaysUpdateAsync(
@@ -340,9 +342,12 @@ public sealed partial class DynamoBucket<T>
     internal RequestSettings? WithType(RequestSettings? settings)
     {
         var type = settings?.ContentType ?? _codec.ContentType;
-        var ownsValue = _client is DynamoClient;
+        var ownsValue = _client.TakesOwnedValues;
         if (type != settings?.ContentType || ownsValue)
-            settings = (settings ?? RequestSettings.Default) with { ContentType = type, OwnsValue = ownsValue };
+        {
+            settings ??= RequestSettings.Default;
+            settings = settings with { ContentType = type, Library = settings.Library with { OwnsValue = ownsValue } };
+        }
         return WithDemand(settings);
     }
 

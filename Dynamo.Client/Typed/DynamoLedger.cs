@@ -101,9 +101,11 @@ public sealed class DynamoLedger<T, TLine>
         return log?.Ledger ?? LedgerLog.Converted(log, LedgerName.Of(LinesBucket.Name, Documents.Key(Key)));
     }
 
+    /// <summary>Starts to write the pending lines of the document that a round has read.</summary>
     /// <exception cref="DynamoBadRequestException">The document expires, or a new ledger's bucket is linearizable.</exception>
-    internal LedgerLog LogToChange(Versioned<T> document)
+    internal LedgerRound BeginRound(UpdateRound<T> round)
     {
+        var document = Documents.Resolved(Key, round.Read);
         if (document.Ttl is not null)
             throw Refusal("ttl", "expires, and would take its pending lines with it: first update it with the TTL never");
         if (Member.Of(document)?.Ledger is null && LinesBucket.IsLinearizable)
@@ -111,7 +113,8 @@ public sealed class DynamoLedger<T, TLine>
             throw Refusal(
                 "lines", $"cannot keep its lines in {LinesBucket.Name}, which is linearizable: pass an ordinary bucket to Ledger()");
         }
-        return LogOf(document);
+        var log = LogOf(document);
+        return new(log, HadLog: Member.Of(document) is not null, LinesOf(log).CompleteAsync(log, round.Turn));
     }
 
     /// <exception cref="DynamoBadRequestException">The log names another bucket.</exception>

@@ -25,7 +25,8 @@ internal static class KeptMetadata
     public static RequestSettings WithExpiry(RequestSettings settings, GetResult got, bool keepsTtl, TimeSpan elapsed)
     {
         if (!got.IsFound || (settings.Ttl is not null && !keepsTtl)) return settings;
-        return settings with { Ttl = AsTtl(RemainingTtl(got) - elapsed), Expiry = keepsTtl ? ExpiryRule.Keep : ExpiryRule.Extend };
+        var library = settings.Library with { Expiry = keepsTtl ? ExpiryRule.Keep : ExpiryRule.Extend };
+        return settings with { Ttl = AsTtl(RemainingTtl(got) - elapsed), Library = library };
     }
 
     /// <summary>The time from the get until the last sibling expires. Null: never, or the key has no value.</summary>
@@ -48,7 +49,7 @@ internal static class KeptMetadata
     {
         var ttl = put.Ttl ?? bucketTtl;
         if (ttl == TimeSpan.Zero) return null;
-        return put.Expiry == ExpiryRule.Extend && bucketTtl > ttl ? bucketTtl : ttl;
+        return put.Library.Expiry == ExpiryRule.Extend && bucketTtl > ttl ? bucketTtl : ttl;
     }
 
     /// <summary>The TTL that keeps a value's expiry, as far as a put can name it.</summary>

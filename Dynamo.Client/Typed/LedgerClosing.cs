@@ -17,11 +17,9 @@ internal sealed class LedgerClosing<T, TLine>(
 
     public override async Task PrepareAsync(UpdateRound<T> round)
     {
-        var document = Bucket.Resolved(Key, round.Read);
-        var log = ledger.LogToChange(document);
-        if (ledger.Member.Of(document) is null)
-            await ledger.RefuseOrphanedLinesAsync(log, round.Turn, cancellation).ConfigureAwait(false);
-        _written = await ledger.LinesOf(log).CompleteAsync(log, round.Turn).ConfigureAwait(false);
+        var (log, hadLog, written) = ledger.BeginRound(round);
+        _written = await written.ConfigureAwait(false);
+        if (!hadLog) await ledger.RefuseOrphanedLinesAsync(log, round.Turn, cancellation).ConfigureAwait(false);
     }
 
     protected override Change<T>? Decide(Versioned<T> current, UpdateRound<T> round)

@@ -40,20 +40,22 @@ internal sealed class LedgerOperation<T, TLine>(
 
     public override async Task PrepareAsync(UpdateRound<T> round)
     {
-        var isFirst = round.Shared is null;
-        var completion = (LedgerCompletion)(round.Shared ??= CompletionOf(Bucket.Resolved(Key, round.Read)));
-        _lines = ledger.LinesOf(completion.Log);
-        var completing = isFirst ? CompleteAsync(completion, round.Turn) : Task.CompletedTask;
-        await Task.WhenAll(completing, AskForLineAsync(completion, round.Turn)).ConfigureAwait(false);
+        var isFirst = round.Ledger is null;
+        var shared = round.Ledger ??= ledger.BeginRound(round);
+        _lines = ledger.LinesOf(shared.Log);
+        var asking = AskForLineAsync(shared, round.Turn);
+        // A second await of this task would continue on the thread pool, whose threads blocked callers may all hold.
+        if (isFirst) await ((Task)shared.Written).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await asking.ConfigureAwait(false);
     }
 
     protected override Change<T>? Decide(Versioned<T> current, UpdateRound<T> round)
     {
         var log = ledger.LogOf(current);
-        var completion = (LedgerCompletion)round.Shared!;
+        var read = round.Ledger!.Log;
         // An earlier operation of the round may have dropped the id, whose line was then written after this call's get.
-        _pending = completion.Log.Pending.Concat(log.Pending).FirstOrDefault(line => line.Id == id);
-        _isInLog = _pending is not null || completion.Log.Former.Contains(id, StringComparer.Ordinal);
+        _pending = read.Pending.Concat(log.Pending).FirstOrDefault(line => line.Id == id);
+        _isInLog = _pending is not null || read.Former.Contains(id, StringComparer.Ordinal);
         if (_isInLog || _stored!.IsFound) return null;
         // The earlier put may take effect after this get, so the condition must not refuse the operation now.
         if (IsInDoubt && Attempt!.IsUnchanged(current)) return Attempt.Change;
@@ -62,21 +64,14 @@ internal sealed class LedgerOperation<T, TLine>(
         var (document, line) = change(current.Value);
         if (!isSameRequest(line))
             throw new InvalidOperationException($"isSameRequest rejects the line that the change of the operation {id} has made");
-        if (round.Changes == 0) log = log.Without(completion.Written!.OrThrow());
+        if (round.Changes == 0) log = log.Without(round.Ledger.Written.GetAwaiter().GetResult());
         _line = line;
         return Prepare(round, document, log.With(_lines.Encoded(id, line)), ledger.Member);
     }
 
-    private LedgerCompletion CompletionOf(Versioned<T> document) =>
-        new(ledger.LogToChange(document), HadLog: ledger.Member.Of(document) is not null);
-
-    // The round's first operation does this for all.
-    private async Task CompleteAsync(LedgerCompletion completion, RequestSettings turn) =>
-        completion.Written = await DynamoResult.OfAsync(_lines.CompleteAsync(completion.Log, turn)).ConfigureAwait(false);
-
-    private async Task AskForLineAsync(LedgerCompletion completion, RequestSettings turn)
+    private async Task AskForLineAsync(LedgerRound shared, RequestSettings turn)
     {
-        if (!completion.HadLog) await ledger.RefuseOrphanedLinesAsync(completion.Log, turn, cancellation).ConfigureAwait(false);
+        if (!shared.HadLog) await ledger.RefuseOrphanedLinesAsync(shared.Log, turn, cancellation).ConfigureAwait(false);
         // Only now: an id that had left the log before the document's get has its line on a majority.
         _stored = await _lines.GetAsync(id, turn, cancellation).ConfigureAwait(false);
         // The line may be younger than the first get, and the caller must see a document that has the operation.
@@ -93,8 +88,5 @@ internal sealed class LedgerOperation<T, TLine>(
 /// <summary>What the operations of one round share, whatever the types of their lines.</summary>
 /// <param name="Log">The log that the round has read, or that of a new ledger.</param>
 /// <param name="HadLog">False: the document is missing, or has no log in either format.</param>
-internal sealed record LedgerCompletion(LedgerLog Log, bool HadLog)
-{
-    /// <summary>The ids whose lines the round has written.</summary>
-    public DynamoResult<HashSet<string>>? Written { get; set; }
-}
+/// <param name="Written">Gives the ids of the log's lines that the round has written. It ends before any operation decides.</param>
+internal sealed record LedgerRound(LedgerLog Log, bool HadLog, Task<HashSet<string>> Written);

@@ -1,3 +1,6 @@
+using Dynamo.Client.Bulk;
+using Dynamo.Client.Timing;
+
 namespace Dynamo.Client.Typed;
 
 /// <summary>An update with an operation log, which goes on through outages and unknown outcomes.</summary>

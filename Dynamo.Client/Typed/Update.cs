@@ -1,3 +1,4 @@
+using Dynamo.Client.Timing;
 using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Typed;
@@ -15,7 +16,7 @@ internal abstract class Update<T>(DynamoBucket<T> bucket, string key)
 
     public string Key => key;
 
-    public ClientClock Clock { get; } = ClientClock.Of(bucket.Client);
+    public ClientClock Clock { get; } = bucket.Client.Clock;
 
     /// <summary>Only updates of an equal family share a round. Null: this one shares none.</summary>
     protected abstract object? Family { get; }
@@ -47,45 +48,30 @@ internal abstract class Update<T>(DynamoBucket<T> bucket, string key)
     public async Task<UpdateOutcome<T>> RunAsync(
         RequestSettings? settings, bool keepsTtl, Conflicts conflicts, CancellationToken cancellation)
     {
-        var own = new UpdateCall<T>(this, settings ?? RequestSettings.Default, keepsTtl, cancellation);
-        if (bucket.Client is not DynamoClient client || !client.IsLinearizable(bucket.Name))
-            return (await TryRoundsAsync(own.Settings, others: null).ConfigureAwait(false)).OrThrow();
+        settings ??= RequestSettings.Default;
+        // Only one put of a linearizable key can succeed at a time, and each other one would cost a round.
+        var client = bucket.Client.IsLinearizable(bucket.Name) ? bucket.Client.Undecorated : null;
+        var own = new UpdateCall<T>(this, client is null ? null : KindOf(settings, keepsTtl), keepsTtl, cancellation);
+        var rounds = client is null
+            ? TryRoundsAsync(settings)
+            : client.InTurnAsync(bucket.Key(key), own, TryRoundsAsync, settings, cancellation).WaitAsync(cancellation);
+        return (await rounds.ConfigureAwait(false)).OrThrow();
 
-        // Only one put of the key can succeed at a time, and each other one would cost a round.
-        var waiting = WaitingUpdates<T>.Of(client);
-        var kind = Family is null || own.Context is null || own.Settings.WaitFor != default
-            ? (object)own
-            : (bucket.Key(key), bucket.WithType(own.Settings), keepsTtl, Family);
-        waiting.Add(own, kind);
-        try
-        {
-            var turn = client.InTurnAsync(bucket.Key(key), kind: null, LeadAsync, settings, cancellation);
-            var result = await turn.WaitAsync(cancellation).ConfigureAwait(false);
-            if (result.IsDone) return result.Value;
-            // The wait for the turn may have ended while another caller's round has this update.
-            await waiting.Withdraw(own).WaitAsync(cancellation).ConfigureAwait(false);
-            return await (own.Outcome ?? throw result.Error).ConfigureAwait(false);
-        }
-        finally
-        {
-            _ = waiting.Withdraw(own);
-        }
-
-        async Task<DynamoResult<UpdateOutcome<T>>> LeadAsync(RequestSettings turn)
-        {
-            _ = waiting.Withdraw(own);
-            if (own.Outcome is { } shared) return new(await shared.ConfigureAwait(false), null);
-            return await TryRoundsAsync(turn, waiting).ConfigureAwait(false);
-        }
-
-        Task<DynamoResult<UpdateOutcome<T>>> TryRoundsAsync(RequestSettings turn, WaitingUpdates<T>? others) =>
-            conflicts.TryRunAsync(() => new UpdateRound<T>(own, turn).RunAsync(others));
+        Task<DynamoResult<UpdateOutcome<T>>> TryRoundsAsync(RequestSettings turn) =>
+            conflicts.TryRunAsync(() => new UpdateRound<T>(own, turn, client?.Turns).RunAsync());
     }
 
     /// <returns>Null: the update declines.</returns>
     protected abstract Change<T>? Decide(Versioned<T> current, UpdateRound<T> round);
 
-    private string? WhyHides(GetResult got) => bucket.Client is DynamoClient { State: { } state }
+    /// <returns>Null: the update shares no round.</returns>
+    private object? KindOf(RequestSettings settings, bool keepsTtl)
+    {
+        var runsAlone = Family is null || ExecutionContext.IsFlowSuppressed() || settings.WaitFor != DatacenterWait.None;
+        return runsAlone ? null : (bucket.WithType(settings), keepsTtl, Family);
+    }
+
+    private string? WhyHides(GetResult got) => bucket.Client.State is { } state
         ? bucket.StoredNames?.WhyHides(IndexGeneration.DeclaredIn(state, bucket.Name), got.Values)
         : null;
 }

@@ -1,9 +1,13 @@
+using Dynamo.Client.Timing;
+using Dynamo.Client.Turns;
+
 namespace Dynamo.Client.Typed;
 
 /// <summary>One get of a key, the changes of one or more updates in order, and one conditional put.</summary>
 /// <param name="leader">The call that makes the requests.</param>
 /// <param name="turn">The settings of those requests.</param>
-internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
+/// <param name="queues">Where the leader has the key's turn, and other updates wait. Null: the key has no queue.</param>
+internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn, KeyTurns? queues)
 {
     // A larger value gets a put of its own, because it may be refused as too large.
     private const int MaxSharedBytes = 256 << 10;
@@ -12,6 +16,7 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
     private const double MaxTimeShare = 0.1;
 
     private readonly DynamoBucket<T> _bucket = leader.Update.Bucket;
+    private readonly DynamoKey _key = leader.Update.Bucket.Key(leader.Update.Key);
     private readonly ClientClock _clock = leader.Update.Clock;
     private readonly List<Decision> _decisions = [];
     private TimeSpan _began;
@@ -28,31 +33,30 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
     /// <summary>The number of updates that have changed the value so far.</summary>
     public int Changes { get; private set; }
 
-    /// <summary>What the first of the round's updates has prepared for all of them.</summary>
-    public object? Shared { get; set; }
+    /// <summary>What the operations of a ledger share. Null: none has been prepared.</summary>
+    public LedgerRound? Ledger { get; set; }
 
-    /// <param name="waiting">Null: the leader runs alone.</param>
     /// <returns>The leader's outcome, or the failure of a put that has had no effect.</returns>
-    public async Task<DynamoResult<UpdateOutcome<T>>> RunAsync(WaitingUpdates<T>? waiting)
+    public async Task<DynamoResult<UpdateOutcome<T>>> RunAsync(bool takesOthers = true)
     {
         _began = _clock.Now;
-        _lastCallBeforeGet = waiting?.LastNumber ?? long.MaxValue;
+        _lastCallBeforeGet = queues?.LastNumberOf(_key) ?? long.MaxValue;
         var fresh = RequestSettings.Fresh(_bucket.WithDemand(turn));
-        Read = await _bucket.Client.GetAsync(_bucket.Key(leader.Update.Key), fresh, leader.Cancellation).ConfigureAwait(false);
-        var others = IsLarge(Read) ? [] : waiting?.Take(leader) ?? [];
+        Read = await _bucket.Client.GetAsync(_key, fresh, leader.Cancellation).ConfigureAwait(false);
+        var others = takesOthers && !IsLarge(Read) ? queues?.Take(leader) ?? [] : [];
         DynamoException? failure;
         try
         {
-            failure = await DecideAndPutAsync([leader, .. others]).ConfigureAwait(false);
+            failure = await DecideAndPutAsync([leader, .. others.Cast<UpdateCall<T>>()]).ConfigureAwait(false);
         }
         finally
         {
-            waiting?.GiveBack(others);
+            queues?.GiveBack(_key, others);
         }
-        if (leader.Outcome is { } outcome) return new(await outcome.ConfigureAwait(false), null);
+        if (leader.Outcome is { } outcome) return await outcome.ConfigureAwait(false);
         // Another caller's change may have passed a lower limit of the cluster.
         if (failure is DynamoBadRequestException && Changes > 1)
-            return await new UpdateRound<T>(leader, turn).RunAsync(waiting: null).ConfigureAwait(false);
+            return await new UpdateRound<T>(leader, turn, queues).RunAsync(takesOthers: false).ConfigureAwait(false);
         return new(null, failure);
     }
 
@@ -63,7 +67,7 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         var prepared = Array.ConvertAll(calls, call => call.Update.PrepareAsync(this));
         await Task.WhenAll(prepared).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var got = Read;
-        var deadline = _clock.Now + ((turn.Timeout ?? DynamoClient.TimeoutOf(_bucket.Client)) * MaxTimeShare);
+        var deadline = _clock.Now + ((turn.Timeout ?? _bucket.Client.Timeout) * MaxTimeShare);
         foreach (var (call, preparation) in calls.Zip(prepared))
         {
             if (call != leader && (IsLarge(got) || _clock.Now > deadline)) break;
@@ -72,10 +76,10 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
             _decisions.Add(decision);
             if (decision.Change is not { } change) continue;
             Changes++;
-            got = Read with { Values = [change.Bytes], Metadata = [new(null, null, TtlAfter(PutSettings()))] };
+            got = Read with { Values = [change.Bytes], Metadata = [] };
         }
-        // A put that others share must not end with the leader's cancellation.
-        var cancellation = calls.Length == 1 ? leader.Cancellation : CancellationToken.None;
+        // A put that was sent keeps the turn until its response, because the next call's get must see it.
+        var cancellation = queues is null ? leader.Cancellation : CancellationToken.None;
         var settings = PutSettings();
         var put = Changes == 0 ? null
             : await DynamoResult.OfAsync(PutAsync(got.Values[0], settings, cancellation)).ConfigureAwait(false);
@@ -111,19 +115,12 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
     private RequestSettings PutSettings() => KeptMetadata.WithExpiry(
         KeptMetadata.WithContent(turn, Read.Metadata), Read, leader.KeepsTtl, elapsed: _clock.Now - _began);
 
-    private TimeSpan? TtlAfter(RequestSettings put)
-    {
-        var cluster = (_bucket.Client as DynamoClient)?.KnownDirectory;
-        var bucketTtlMs = cluster?.State.OptionsOf(_bucket.Name, cluster.Defaults).TtlMs ?? 0;
-        return KeptMetadata.TtlAfter(put, TimeSpan.FromMilliseconds(bucketTtlMs));
-    }
-
     private async Task<PutResult> PutAsync(ReadOnlyMemory<byte> value, RequestSettings settings, CancellationToken cancellation)
     {
         if (KeptMetadata.RemainingTtl(Read) <= _clock.Now - _began)
             throw new DynamoConditionException("the value has expired since it was read", Read.Context);
         return await _bucket.Client
-            .PutIfUnchangedAsync(_bucket.Key(leader.Update.Key), value, Read.Context, _bucket.WithType(settings), cancellation)
+            .PutIfUnchangedAsync(_key, value, Read.Context, _bucket.WithType(settings), cancellation)
             .ConfigureAwait(false);
     }
 
@@ -134,9 +131,10 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         var hasSeenAll = decision.EarlierChanges + (decision.Change is null ? 0 : 1) == Changes;
         // With the put's context, a caller could replace later callers' changes that it has never seen.
         var context = isStored && hasSeenAll ? put!.Value!.Context : Read.Context;
+        var ttl = isStored ? KeptMetadata.TtlAfter(settings, put!.Value!.BucketTtl) : null;
         if (decision.Change is { } change)
         {
-            var written = new Versioned<T>(true, change.Value, context, 1) { Ttl = TtlAfter(settings) };
+            var written = new Versioned<T>(true, change.Value, context, 1) { Ttl = ttl };
             if (isStored) call.End(new UpdateOutcome<T>(isWritten: true, written));
             if (put!.Error is not { MayHaveTakenEffect: true } unknown) return;
             call.Update.OnUnknownOutcome();
@@ -145,8 +143,13 @@ internal sealed class UpdateRound<T>(UpdateCall<T> leader, RequestSettings turn)
         }
         var restsOnGet = decision.EarlierChanges == 0 && call.Number <= _lastCallBeforeGet;
         if (!restsOnGet && !isStored) return;
-        if (decision.Error is { } thrown) call.Fail(thrown);
-        else call.End(new UpdateOutcome<T>(isWritten: false, decision.Current! with { Context = context }));
+        if (decision.Error is { } thrown)
+        {
+            call.Fail(thrown);
+            return;
+        }
+        var seen = decision.EarlierChanges == 0 ? decision.Current! : decision.Current! with { Ttl = ttl };
+        call.End(new UpdateOutcome<T>(isWritten: false, seen with { Context = context }));
     }
 
     /// <summary>What one update has made of the value: a change, a refusal or an exception.</summary>

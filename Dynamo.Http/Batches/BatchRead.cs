@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Memory;
 using Dynamo.Http.Requests;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Errors;
@@ -87,7 +88,7 @@ internal sealed class BatchRoutes(NodeAccess node)
                 Ttl = RequestOptions.TtlOf(item.Ttl) ?? defaults.Ttl,
                 ContentType = item.ContentType,
                 ContentEncoding = item.ContentEncoding,
-                OwnsValue = true,
+                Library = defaults.Library with { OwnsValue = true },
             };
             var put = await (overwrites
                 ? node.Client.TryOverwriteAsync(key, item.Value.Bytes, settings, aborted)

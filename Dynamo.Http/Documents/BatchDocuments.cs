@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Http.Documents;
 

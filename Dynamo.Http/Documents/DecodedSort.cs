@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Http.Documents;
 

@@ -1,5 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Client.DataTypes;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Http.Documents;
 

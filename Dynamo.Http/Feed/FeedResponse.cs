@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Dynamo.Actors.Settings;
 using Dynamo.Client;
+using Dynamo.Client.Paging;
 using Dynamo.Http.Access;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Batches;

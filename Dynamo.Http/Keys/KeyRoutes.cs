@@ -98,12 +98,13 @@ internal sealed class KeyRoutes(NodeAccess node)
     private async Task PutAsync(HttpContext http)
     {
         var query = new QueryText(http.Request, Writes);
-        var settings = RequestOptions.Of(query) with
+        var asked = RequestOptions.Of(query);
+        var settings = asked with
         {
             ContentType = StorableHeaders.Type(http.Request.ContentType),
             ContentEncoding = StorableHeaders.Encoding(http.Request.Headers.ContentEncoding),
             // The array of a chunked body has unused room, which a copy drops.
-            OwnsValue = http.Request.ContentLength is not null,
+            Library = asked.Library with { OwnsValue = http.Request.ContentLength is not null },
         };
         var write = new KeyWrite(node.Client, node.Reads, http, PathNames.KeyOf(http, query), settings)
         {

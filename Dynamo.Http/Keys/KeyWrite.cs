@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Client.Timing;
 using Dynamo.Client.Typed;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;

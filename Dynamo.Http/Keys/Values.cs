@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Unicode;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Requests;

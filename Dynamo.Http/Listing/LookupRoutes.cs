@@ -71,10 +71,18 @@ internal sealed class LookupRoutes(NodeAccess node)
             Timeout = RequestOptions.TimeoutOf(text),
             Party = text.Party,
         };
-        var index = DeclaredLookups.Of(node.Client, bucket, PathNames.IndexOf(http));
-        var token = text.Text("after") ?? "";
-        await QueryRoutes.SendAsync(http, await index.ReadPageAsync(
-            query, token, (read, _) => node.Reads.PageAsync(http, new DynamoKey("", bucket), query.Limit, read),
-            http.RequestAborted));
+        var lookup = new CountedLookup(node, http, bucket, query, token: text.Text("after") ?? "");
+        await QueryRoutes.SendAsync(http, await lookup.RunAsync());
+    }
+
+    /// <summary>Reserves memory for each read of the page, but not for the waits for the index.</summary>
+    private sealed class CountedLookup(NodeAccess node, HttpContext http, string bucket, IndexQuery query, string token)
+        : DeclaredLookup(node.Client, bucket, PathNames.IndexOf(http), query, token, http.RequestAborted)
+    {
+        private readonly DynamoKey _anyKey = new("", bucket);
+        private readonly int? _limit = query.Limit;
+
+        protected override Task<QueryPage> ReadAsync(OpenIndex index, IndexSelection selection, bool mayBeStale) =>
+            node.Reads.PageAsync(http, _anyKey, _limit, () => base.ReadAsync(index, selection, mayBeStale));
     }
 }

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Dynamo.Client;
+using Dynamo.Client.Paging;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Listing;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Batches;

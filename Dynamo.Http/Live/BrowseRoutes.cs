@@ -73,7 +73,7 @@ internal sealed class BrowseRoutes(NodeAccess node)
     private async Task PreviewAsync(HttpContext http)
     {
         var query = new QueryText(http.Request, KeyParameterNames);
-        var read = await node.Reads.GetAsync(http, KeyOf(query), RequestSettings.Fresh(new() { Party = query.Party }));
+        var read = await node.Reads.GetAsync(http, KeyOf(query), RequestSettings.Fresh(null).For(query.Party));
         if (!read.IsDone)
         {
             await Answer.ProblemAsync(http, read.Problem);

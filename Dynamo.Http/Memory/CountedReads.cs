@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Client.Paging;
 using Dynamo.Http.Errors;
 using Microsoft.AspNetCore.Http;
 

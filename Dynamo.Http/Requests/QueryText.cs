@@ -1,5 +1,6 @@
 using System.Globalization;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 using Dynamo.Http.Errors;
 using Microsoft.AspNetCore.Http;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Buckets;
 using Dynamo.Http.Errors;
 using Dynamo.Http.Routing;
@@ -75,7 +76,7 @@ internal static class RequestOptions
         query.Number("pr", 0, QuorumRules.MaxN), query.Number("pw", 0, QuorumRules.MaxN), query.Number("dw", 0, QuorumRules.MaxN),
         TimeoutOf(query), TtlOf(query.Text("ttl")))
     {
-        Party = query.Party,
+        Library = new() { Party = query.Party },
         AllowStale = query.Text("allow-stale") is null ? null : query.Flag("allow-stale"),
         RequireLinearizable = query.Flag("require-linearizable"),
         WaitFor = query.Text("wait-for") switch

@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Client.Timing;
 using Dynamo.Core.Errors;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Store;

@@ -28,7 +28,7 @@ internal sealed class BucketCheck(IDynamoClient client, Layout layout, RequestSe
         for (var puts = 0; ; puts++)
         {
             var marker = await client.GetAsync(layout.Marker, majority).ConfigureAwait(false);
-            if (client is DynamoClient connected && connected.IsLinearizable(layout.Bucket))
+            if (client.IsLinearizable(layout.Bucket))
                 throw new DynamoBadRequestException(
                     $"the journal needs siblings, and bucket {layout.Bucket} is linearizable: use another bucket");
             foreach (var value in marker.Values)

@@ -2,6 +2,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Client;
+using Dynamo.Client.Timing;
 using Dynamo.Persistence.Format;
 using Dynamo.Protocol;
 
@@ -16,12 +17,12 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, "Dynamo.Persistence");
     private readonly BucketCheck _bucket = new(client, layout, Majority);
-    private readonly RequestSettings _puts = Majority with { OwnsValue = client is DynamoClient };
-    private readonly Retry _retry = new(ClientClock.Of(client), CancellationToken.None) { MaxAttempts = MaxAttempts };
+    private readonly RequestSettings _puts = Majority.Owning(client.TakesOwnedValues);
+    private readonly Retry _retry = new(client.Clock, CancellationToken.None) { MaxAttempts = MaxAttempts };
 
     // An overloaded cluster is healthy, and a request that it has refused costs it next to nothing.
     private readonly Retry _whileOverloaded =
-        new(ClientClock.Of(client), CancellationToken.None) { Limit = TimeSpan.FromSeconds(30) };
+        new(client.Clock, CancellationToken.None) { Limit = TimeSpan.FromSeconds(30) };
 
     public static RequestSettings Settled { get; } = Majority with { Settles = true };
 
@@ -33,7 +34,7 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
 
     public double Jitter => ClientClock.Jitter;
 
-    public ulong NewProposer() => DynamoClient.NewIdOf(client);
+    public ulong NewProposer() => client.NewId();
 
     public Task<GetResult> GetAsync(DynamoKey key) => SendAsync(() => client.GetAsync(key, Majority));
 

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
 
 namespace Dynamo.Persistence.Store;
 

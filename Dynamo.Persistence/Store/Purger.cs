@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
 using Dynamo.Core.Errors;
 using Dynamo.Persistence.Format;
 

@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using Akka.Persistence;
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
 using Dynamo.Core.Wire;
 using Dynamo.Persistence.Format;
 

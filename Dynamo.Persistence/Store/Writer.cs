@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
 using Dynamo.Persistence.Format;
 
 namespace Dynamo.Persistence.Store;

@@ -110,7 +110,7 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
             ContentType = o.Verb == Verb.Put ? ContentType : null,
             DW = SyncsNeeded(o),
             // An update of a data type counts once, however often it is sent.
-            OnResent = () => o.MayRepeat = resendsPuts && o.Verb is not (Verb.Update or Verb.Retract),
+            Library = new() { OnResent = () => o.MayRepeat = resendsPuts && o.Verb is not (Verb.Update or Verb.Retract) },
         };
         try
         {

@@ -38,7 +38,7 @@ internal sealed class TypedCalls(DynamoClient client, RequestSettings settings)
     {
         var (bucket, earliestGet) = (BucketOf(key), history.Now);
         Operation? put = null;
-        var asked = settings with { OnResent = () => put!.MayRepeat = true };
+        var asked = settings.Notifying(() => put!.MayRepeat = true);
         try
         {
             if (mayDecline)

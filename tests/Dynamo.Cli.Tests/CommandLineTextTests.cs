@@ -2,6 +2,7 @@ using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Tests;
 

@@ -2,6 +2,7 @@ using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Input;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Timing;
 using Dynamo.Testing;
 
 namespace Dynamo.Cli.Tests;

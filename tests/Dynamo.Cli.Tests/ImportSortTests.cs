@@ -3,6 +3,7 @@ using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Input;
 using Dynamo.Cli.Options;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Tests;
 

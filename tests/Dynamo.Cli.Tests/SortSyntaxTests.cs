@@ -1,6 +1,8 @@
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Shell;
 using Dynamo.Client;
+using Dynamo.Client.Paging;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Tests;
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Dynamo.Client.Startup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;

@@ -1,3 +1,4 @@
+using Dynamo.Client.Turns;
 using Dynamo.Client.Typed;
 using Dynamo.Cluster.Tests;
 
@@ -33,6 +34,14 @@ public sealed class CombinedUpdateTests(OneNode node) : IClassFixture<OneNode>, 
         Assert.Equal(results[0].Context, results[1].Context);
         await Assert.ThrowsAsync<DynamoConditionException>(() => Texts.PutIfUnchangedAsync(_key, "x", results[1].Context));
         await Texts.PutIfUnchangedAsync(_key, "x", results[2].Context);
+    }
+
+    [Fact]
+    public async Task An_update_does_not_overtake_an_overwrite()
+    {
+        var (_, _, last) = Together(() => (Append("a"), Texts.OverwriteAsync(_key, "new", Patient), Append("b")));
+
+        Assert.Equal("newb", (await last).Value);
     }
 
     [Fact]
@@ -162,7 +171,7 @@ public sealed class CombinedUpdateTests(OneNode node) : IClassFixture<OneNode>, 
     private T Together<T>(Func<T> start)
     {
         var turn = new TaskCompletionSource<DynamoResult<object>>();
-        _ = node.Client.InTurnAsync(new(_key, Bucket), kind: null, _ => turn.Task, Patient, default);
+        _ = node.Client.InTurnAsync(new(_key, Bucket), new Turn<object>(kind: null), _ => turn.Task, Patient, default);
         var calls = start();
         turn.SetResult(new(new object(), null));
         return calls;

@@ -1,3 +1,5 @@
+using Dynamo.Client.Bulk;
+
 namespace Dynamo.Client.Tests;
 
 public sealed class ConcurrentlyTests

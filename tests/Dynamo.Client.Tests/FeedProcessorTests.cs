@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using Dynamo.Client.Leases;
 using Dynamo.Client.Processors;
 using Dynamo.Client.Schema;
+using Dynamo.Client.Timing;
 using Dynamo.Client.Typed;
 using Dynamo.Cluster.Tests;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,4 +1,6 @@
 using System.Text;
+using Dynamo.Client.Timing;
+using Dynamo.Client.Turns;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Client.Tests;
@@ -58,9 +60,9 @@ public sealed class KeyTests
         var turns = new KeyTurns(ClientClock.Real);
         var (item, first) = (new DynamoKey("cart") { Sort = "1" }, new TaskCompletionSource<DynamoResult<string>>());
         var done = new DynamoResult<string>("done", null);
-        _ = turns.RunAsync(item, kind: null, _ => first.Task, Timeout.InfiniteTimeSpan, default);
+        _ = turns.RunAsync(item, new Turn<string>(kind: null), _ => first.Task, Timeout.InfiniteTimeSpan, default);
         Task[] later = [.. new[] { item with { Sort = "2" }, "cart", item with { Sort = "1" } }
-            .Select(key => turns.RunAsync(key, kind: null, _ => Task.FromResult(done), Timeout.InfiniteTimeSpan, default))];
+            .Select(key => turns.RunAsync(key, new Turn<string>(kind: null), _ => Task.FromResult(done), Timeout.InfiniteTimeSpan, default))];
         Assert.Equal([true, true, false], later.Select(operation => operation.IsCompleted));
         first.SetResult(done);
         await later[^1];

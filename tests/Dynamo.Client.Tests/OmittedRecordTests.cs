@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Dynamo.Client.Indexes;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Tests;

@@ -50,9 +50,9 @@ public sealed class OverloadTests(Peers peers) : ClientTest(peers)
         await using var dynamo = await ConnectAsync(o => o with { MaxInFlight = 2 });
         var node = CreateTestProbe();
         foreach (var replica in Walk) Play(replica, NodePaths.Coordinator, node);
-        for (var i = 0; i < 100; i++) _ = dynamo.TryGetAsync($"loud{i}", new() { Party = "loud" });
+        for (var i = 0; i < 100; i++) _ = dynamo.TryGetAsync($"loud{i}", RequestSettings.Default.For("loud"));
 
-        _ = dynamo.TryGetAsync("quiet", new() { Party = "quiet" });
+        _ = dynamo.TryGetAsync("quiet", RequestSettings.Default.For("quiet"));
 
         // No get is answered, so the flood keeps its two places.
         var sent = new HashSet<Core.Ring.StorageKey>();

@@ -1,4 +1,6 @@
 using Akka.Actor;
+using Dynamo.Client.Timing;
+using Dynamo.Client.Turns;
 using Dynamo.Protocol;
 using Dynamo.Tests.Support;
 
@@ -75,7 +77,7 @@ public sealed partial class OverwriteTests
         var turns = new KeyTurns(ClientClock.Real);
         var stuck = new TaskCompletionSource<DynamoResult<string>>();
         List<string> started = [];
-        var first = turns.RunAsync("cart", kind: null, _ => stuck.Task, Timeout.InfiniteTimeSpan, default);
+        var first = turns.RunAsync("cart", new Turn<string>(kind: null), _ => stuck.Task, Timeout.InfiniteTimeSpan, default);
         var late = Run("late", TimeSpan.FromMilliseconds(1));
         var last = Run("last", Timeout.InfiniteTimeSpan);
 
@@ -85,7 +87,7 @@ public sealed partial class OverwriteTests
         await Task.WhenAll(first, last);
         Assert.Equal(["last"], started);
 
-        Task<DynamoResult<string>> Run(string name, TimeSpan maxWait) => turns.RunAsync("cart", kind: null, _ =>
+        Task<DynamoResult<string>> Run(string name, TimeSpan maxWait) => turns.RunAsync("cart", new Turn<string>(kind: null), _ =>
         {
             started.Add(name);
             return Task.FromResult(new DynamoResult<string>(name, null));

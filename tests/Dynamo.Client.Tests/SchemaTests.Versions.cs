@@ -1,5 +1,6 @@
 using Dynamo.Client.Indexes;
 using Dynamo.Client.Schema;
+using Dynamo.Client.Syntax;
 using Dynamo.Client.Typed;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Dynamo.Client.Admin;
 using Dynamo.Client.Documents;
 using Dynamo.Client.Schema;
+using Dynamo.Client.Syntax;
 using Dynamo.Client.Typed;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;

@@ -1,3 +1,5 @@
+using Dynamo.Client.Paging;
+
 namespace Dynamo.Client.Tests;
 
 public sealed class SortBoundsTests

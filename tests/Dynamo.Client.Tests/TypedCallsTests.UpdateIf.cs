@@ -31,7 +31,7 @@ public sealed partial class TypedCallsTests
 
         Assert.True(outcome.IsWritten);
         Assert.Equal("ab", outcome.Current.Value);
-        Assert.Equal([ExpiryRule.Extend, ExpiryRule.Keep], Script.Writes.Select(write => write!.Expiry));
+        Assert.Equal([ExpiryRule.Extend, ExpiryRule.Keep], Script.Writes.Select(write => write!.Library.Expiry));
         Assert.All(Script.Writes, write => Assert.InRange(write!.Ttl!.Value, 0.9 * Hour, Hour));
     }
 

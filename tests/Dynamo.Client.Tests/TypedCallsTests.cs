@@ -49,7 +49,7 @@ public sealed partial class TypedCallsTests
         Answer(stored, stored);
         await Texts.UpdateAsync("k", text => text + "b");
         await Texts.UpdateAsync("k", text => text + "b", new RequestSettings { ContentType = "text/x" });
-        var kept = new RequestSettings(Ttl: TimeSpan.Zero) { ContentType = "text/csv", ContentEncoding = "identity", Expiry = ExpiryRule.Extend };
+        var kept = new RequestSettings(Ttl: TimeSpan.Zero) { ContentType = "text/csv", ContentEncoding = "identity", Library = new() { Expiry = ExpiryRule.Extend } };
         Assert.Equal([kept, kept with { ContentType = "text/x" }], Script.Writes);
     }
 
@@ -75,7 +75,7 @@ public sealed partial class TypedCallsTests
     {
         Answer(Expiring(Hour));
         await Texts.UpdateAsync("k", text => text + "b", new RequestSettings(Ttl: Hour / 2));
-        Assert.Equal((Hour / 2, ExpiryRule.Set), (Script.Writes[0]!.Ttl, Script.Writes[0]!.Expiry));
+        Assert.Equal((Hour / 2, ExpiryRule.Set), (Script.Writes[0]!.Ttl, Script.Writes[0]!.Library.Expiry));
     }
 
     [Fact]

@@ -7,7 +7,13 @@ public sealed class FolderTests
     // folders take and throw them.
     private static readonly (string Importer, string Imported)[] Allowed =
     [
+        ("Dynamo.Client.Bulk", "Dynamo.Client"),
+        ("Dynamo.Client.Paging", "Dynamo.Client"),
         ("Dynamo.Client.Proxy", "Dynamo.Client"),
+        ("Dynamo.Client.Startup", "Dynamo.Client"),
+        ("Dynamo.Client.Syntax", "Dynamo.Client"),
+        ("Dynamo.Client.Timing", "Dynamo.Client"),
+        ("Dynamo.Client.Turns", "Dynamo.Client"),
         ("Dynamo.Hosting.Hocon", "Dynamo.Hosting"),
         // IDynamoClient makes lookups, and their types were released in that namespace.
         ("Dynamo.Client", "Dynamo.Client.Indexes"),

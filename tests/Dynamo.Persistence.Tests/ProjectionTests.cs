@@ -1,5 +1,6 @@
 using Akka.Persistence.Query;
 using Dynamo.Client;
+using Dynamo.Client.Timing;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Sequencing;
 using Dynamo.Persistence.Store;

@@ -1,6 +1,7 @@
 using System.Text;
 using Akka.Persistence.Query;
 using Dynamo.Client;
+using Dynamo.Client.Timing;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Sequencing;
 

@@ -1,6 +1,7 @@
 using Dynamo.Backup;
 using Dynamo.Backup.Restore;
 using Dynamo.Client;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Commands.Admin;
 

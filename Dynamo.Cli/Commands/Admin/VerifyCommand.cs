@@ -3,6 +3,7 @@ using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Commands.Admin;
 

@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Client.Paging;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;

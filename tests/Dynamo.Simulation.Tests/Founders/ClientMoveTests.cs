@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Client.Startup;
 using Dynamo.Simulation.Tests.World;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

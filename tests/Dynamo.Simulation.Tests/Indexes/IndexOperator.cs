@@ -4,6 +4,7 @@ using Dynamo.Backup.Restore;
 using Dynamo.Backup.Tests;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 using Dynamo.Simulation.Tests.World;

@@ -2,6 +2,7 @@ using System.Text;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Client.Indexes;
+using Dynamo.Client.Syntax;
 using Dynamo.Client.Typed;
 using Dynamo.Core.Indexes;
 using Dynamo.Simulation.Tests.Feeds;

@@ -1,5 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Client.Indexes;
+using Dynamo.Client.Syntax;
 using static Dynamo.Simulation.Tests.Feeds.FeedStage;
 
 namespace Dynamo.Simulation.Tests.Indexes;

@@ -2,6 +2,7 @@ using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Timing;
 using Dynamo.Persistence;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Sequencing;

@@ -1,6 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Client.Documents;
+using Dynamo.Client.Paging;
 using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.World;
 

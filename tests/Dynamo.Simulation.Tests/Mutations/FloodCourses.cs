@@ -17,8 +17,8 @@ internal static class FloodCourses
     public static IEnumerable<Violation> FloodSharedClient(ScriptedRun run)
     {
         var client = run.Cluster.Client("shared", resendsPuts: false);
-        var flood = new RequestSettings { Party = "flood" };
-        var quiet = run.Cluster.World.Mutation == WireMutation.CallersShareOneQueue ? flood : flood with { Party = "quiet" };
+        var flood = RequestSettings.Default.For("flood");
+        var quiet = run.Cluster.World.Mutation == WireMutation.CallersShareOneQueue ? flood : flood.For("quiet");
         return Flood(run, callers: 3000, i => PutAsync(client, "flood", i, flood), i => PutAsync(client, "quiet", i, quiet));
     }
 
