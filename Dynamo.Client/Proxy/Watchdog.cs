@@ -26,7 +26,12 @@ internal static class Watchdog
         }
     }
 
-    public static void AddBlockedCaller() => Interlocked.Increment(ref s_blockedCallers);
+    /// <summary>Wakes the thread, since the caller may submit nothing, and only wait for the turn of another one's call.</summary>
+    public static void AddBlockedCaller()
+    {
+        if (Interlocked.Increment(ref s_blockedCallers) > 1) return;
+        lock (Inspections) Wake();
+    }
 
     public static void RemoveBlockedCaller() => Interlocked.Decrement(ref s_blockedCallers);
 
