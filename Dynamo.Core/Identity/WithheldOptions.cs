@@ -25,14 +25,19 @@ internal static class WithheldOptions
     public static IEnumerable<string> Warnings(ClusterState state) => state.Entries.All(EntryTag.WithheldOptions)
         .Where(bucket => VersionOf(state, bucket.Name) < bucket.Entry.Version)
         .Take(MaxWarnings)
-        .Select(bucket => WarningOf(bucket.Name, Encoding.UTF8.GetString(bucket.Entry.Value.Span)));
+        .Select(bucket => WarningOf(state, bucket.Name, Encoding.UTF8.GetString(bucket.Entry.Value.Span)));
 
     private static long VersionOf(ClusterState state, string bucket) => state.BucketTable[bucket].Entry?.Version ?? 0;
 
     private static string FlagOf(FieldOption option, long value) =>
         option.Type == OptionType.Ttl && value == 0 ? $"--{option.Name} never" : $"--{option.Name} {option.Format(value)}";
 
-    private static string WarningOf(string bucket, string flags) =>
-        $"bucket {bucket} had other options on a marked disk that has joined. To apply them, run "
-        + $"'dynamo admin bucket {ShellQuoting.Quote(bucket)} {flags}'. Otherwise set the bucket's --ttl, which ends this warning";
+    private static string WarningOf(ClusterState state, string bucket, string flags)
+    {
+        // A protected bucket refuses a shorter TTL.
+        var isProtected = BucketOption.Protected.Get(state, bucket) is not (null or 0);
+        var command = $"dynamo admin bucket {ShellQuoting.Quote(bucket)} {(isProtected ? "--protected off " : "")}{flags}";
+        return $"bucket {bucket} had other options on a marked disk that has joined. To apply them, run '{command}'"
+            + $"{(isProtected ? ", and protect it again" : "")}. Otherwise set the bucket's --ttl, which ends this warning";
+    }
 }

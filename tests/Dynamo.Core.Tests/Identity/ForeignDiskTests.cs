@@ -162,6 +162,15 @@ public sealed class ForeignDiskTests
         Assert.Equal(0, joined.OptionsOf(Bucket, Defaults).TtlMs);
     }
 
+    [Fact]
+    public void The_command_for_a_withheld_TTL_lifts_the_protection_that_would_refuse_it()
+    {
+        var expiring = Patched(Disk, Patch.With(Defaults with { TtlMs = HourMs }), Early);
+        var disk = Patched(expiring, Patch.With(BucketOption.Protected, 1), Late);
+
+        Assert.Contains("--protected off --ttl", Assert.Single(WithheldOptions.Warnings(Join(disk, Cluster))), StringComparison.Ordinal);
+    }
+
     private static ClusterState Join(ClusterState disk, ClusterState cluster) =>
         StoreCopy.Join(disk, cluster, Self, "site", Defaults);
 
