@@ -57,9 +57,16 @@ internal sealed record SortNotation(IReadOnlyList<SortType> Types, bool IsComman
         var last = parts.Count - 1;
         if (Types.ElementAtOrDefault(last) == SortType.Number)
             throw Bad("prefix", $"{NameOf("prefix")} does not apply to numbers: use {NameOf("from")} and {NameOf("below")}");
-        // A time is stored as text in UTC, so 2030-01 selects a month.
-        var types = Types.Select((type, index) => type == SortType.Time && index == last ? SortType.Text : type);
+        // A time is stored as text in UTC, so 2030-01 selects a month. A time with a zone must be encoded.
+        var isText = last >= 0 && BeginsStoredTime(parts[last].Span);
+        var types = Types.Select((type, index) => type == SortType.Time && index == last && isText ? SortType.Text : type);
         return KeyOf("prefix", parts, [.. types]);
+    }
+
+    private static bool BeginsStoredTime(ReadOnlySpan<byte> text)
+    {
+        var shape = text.ToArray().Select(character => char.IsAsciiDigit((char)character) ? (byte)'0' : character);
+        return "0000-00-00T00:00:00.0000000Z"u8.StartsWith([.. shape]);
     }
 
     // The first parts of a tuple stand for all tuples that begin with them. No key ends with the escape '!'.

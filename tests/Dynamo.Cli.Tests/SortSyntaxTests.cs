@@ -100,6 +100,19 @@ public sealed class SortSyntaxTests
         Assert.Equal(isSelected, range.QueryOf(parsed, new DynamoKey("k")).ToRange().Contains(DynamoSortKey.FromText(stored).Bytes.Span));
     }
 
+    [Theory]
+    [InlineData("2030")]
+    [InlineData("2030-01-31T09:3")]
+    [InlineData("2030-01-31T09:30Z")]
+    [InlineData("2030-01-31T10:30+01:00")]
+    public void A_prefix_is_the_beginning_of_a_time_or_a_whole_one(string prefix)
+    {
+        var range = new RangeOptions(new SortTypeOption(""));
+        var parsed = range.AddTo(new System.CommandLine.Command("query")).Parse($"--prefix {prefix} --sort-type time");
+
+        Assert.True(range.QueryOf(parsed, new DynamoKey("k")).ToRange().Contains("2030-01-31T09:30:00.0000000Z p5007"u8));
+    }
+
     [Fact]
     public void Sort_types_are_completed() =>
         Assert.Contains("number", CommandTree.Create().Parse("get k --sort-type n").GetCompletions().Select(c => c.Label));
