@@ -30,10 +30,12 @@ public sealed class CloneTests : IDisposable
         await CopyAsync();
         var staging = TutorialTests.Blocks(Page, "hocon").Single();
 
-        // Most copies suffice, and the third member's saved address still leads to the original.
+        // Most copies suffice for the init, and the third member's saved address still leads to the original.
         await Task.WhenAll(StartCopyAsync(0, staging), StartCopyAsync(1, staging));
         await AwaitAsync($"{Command("--from-copies")} --yes", _copies[0]);
-        await AwaitAsync("put by-command v", _copies[0]);
+        await AwaitAsync("put by-command v --blind", _copies[0]);
+        // The absent member's copy may be the only one with the latest write.
+        Assert.Equal(3, (await RunAsync("get early", _copies[0])).Status);
         Assert.DoesNotContain(_original[2].Address, (await RunAsync("admin status", _copies[0])).Output, StringComparison.Ordinal);
         Assert.NotEqual(0, (await RunAsync("admin drain n3", _copies[0])).Status);
         await StartCopyAsync(2, staging);
