@@ -29,7 +29,11 @@ public sealed class OwnHostTests : IAsyncLifetime
     [BrowserFact]
     public async Task A_founder_says_that_it_waits_until_init()
     {
-        await StartAsync($$"""dynamo.cluster { founders = [n1], seeds = ["127.0.0.1:{{_port}}"] }""");
+        // A request waits its whole timeout for a cluster, so this node has the default, which the page outwaits.
+        await StartAsync($$"""
+            dynamo.cluster { founders = [n1], seeds = ["127.0.0.1:{{_port}}"] }
+            dynamo.request { timeout = 3s, replica-timeout = 500ms }
+            """);
         var page = await OpenAsync("http");
         await Expect(page.Locator("#headline")).ToHaveTextAsync("n1 waits for a cluster");
         await Expect(page.Locator("#troubles")).ToContainTextAsync("dynamo admin init");
