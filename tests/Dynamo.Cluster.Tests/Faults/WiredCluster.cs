@@ -63,8 +63,6 @@ internal sealed class WiredCluster : IDisposable
     public async Task StartAsync(DynamoAdmin? admin = null)
     {
         await Task.WhenAll(Nodes.Select(n => n.StartAsync()));
-        // The founders of the previous release need no init.
-        if (Nodes[0].Program != Programs.Host) return;
         await using var own = admin is null ? DynamoAdmin.Open() : null;
         await (admin ?? own!).InitAsync(Nodes[0].Address, TimeSpan.FromMinutes(1));
         // The application's certificate is not confined.
