@@ -30,6 +30,7 @@ internal sealed class HomeCluster(TimeSpan timeout)
     private readonly Dictionary<NodeAddress, (ClusterSighting Seen, TimeSpan Since)> _rivals = [];
 
     private string? _mixedContacts;
+    private TimeSpan? _lastRivalAt;
 
     /// <summary>Null: the client has used no node, or only one that waits for a cluster.</summary>
     public ClusterSighting? Home { get; private set; }
@@ -60,7 +61,13 @@ internal sealed class HomeCluster(TimeSpan timeout)
         if (Home is not { } home) return Choose(seen, contacts, now);
         if (!seen.IsFormed) return SightingVerdict.Other;
         if (seen.Identity == home.Identity) return SightingVerdict.Home;
-        if (Note(seen, now)) return SightingVerdict.NewRival;
+        // A rival at a member's address responds whenever all members are asked, which must not have them asked again at once.
+        if (_rivals.Count == 0 && now - _lastRivalAt < timeout) return SightingVerdict.Other;
+        if (Note(seen, now))
+        {
+            _lastRivalAt = now;
+            return SightingVerdict.NewRival;
+        }
         if (now - _rivals[seen.Source].Since < timeout) return SightingVerdict.Other;
         var isRenamed = seen.Identity.Founding == home.Identity.Founding;
         var isReplacement = seen.Name == home.Name && (isVouchedFor || (home.IsInMemory && seen.IsInMemory));

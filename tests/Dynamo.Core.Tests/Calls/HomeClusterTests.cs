@@ -36,6 +36,18 @@ public sealed class HomeClusterTests
     }
 
     [Fact]
+    public void A_rival_beside_a_living_home_has_the_members_asked_once_in_a_timeout()
+    {
+        var rival = Clusters.Of(2, "abc");
+        See(Production, 'a');
+
+        Assert.Equal(NewRival, See(rival, 'c', 1));
+        _home.Responded(Clusters.AddressesOf("a").Single());
+
+        Assert.Equal([Other, NewRival], [See(rival, 'c', 1.2), See(rival, 'c', 2)]);
+    }
+
+    [Fact]
     public void A_waiting_node_is_used_only_until_a_cluster_responds()
     {
         var waiting = ClusterState.Empty.With(Clusters.MemberAt('a'));
