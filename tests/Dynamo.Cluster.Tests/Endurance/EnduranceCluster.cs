@@ -62,7 +62,7 @@ internal sealed class EnduranceCluster : IAsyncDisposable
     public async Task StartAsync(string programs)
     {
         foreach (var node in Wired.Nodes) node.Program = Path.Combine(programs, "host", "dynamo-host");
-        await Wired.StartAsync();
+        await Wired.StartAsync(Admin);
         foreach (var holder in (string[])[Credentials.Application, Credentials.Application, Tenant.Name])
         {
             _clients.Add(await Cli.ConnectAsync(new DynamoClientOptions
