@@ -68,7 +68,7 @@ public sealed record DynamoClientOptions
     /// <summary>
     /// Requests in flight at a time, at least 1; others wait in the client, for half of their timeout at most. While requests take long, fewer are in flight: more
     /// than the nodes can answer would only make each of them slower. Conditional writes, and requests whose quorum needs
-    /// all replicas, may together have as many again.
+    /// all replicas, may together have as many again, and always one for each set of nodes that they wait for.
     /// </summary>
     public int MaxInFlight { get; init; } = 1000;
 

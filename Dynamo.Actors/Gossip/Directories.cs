@@ -17,7 +17,12 @@ internal static class Directories
     {
         if (request == DirectoryRequest.Whole) return Of(settings, view, hash) with { IsWhole = true };
         if (request.KnownHash == hash) return Unchanged(view, isDraining);
-        return Of(settings, view, hash) with { Unreachable = ToAvoid(view, isDraining: false) };
+        var wantsMoves = request.WantsMoves || request.KnownHash == DirectoryRequest.Choosing;
+        return Of(settings, view, hash) with
+        {
+            Unreachable = ToAvoid(view, isDraining: false),
+            MovingBuckets = wantsMoves ? [.. view.State.OpenMoves.Select(move => move.Key)] : [],
+        };
     }
 
     public static DirectoryUnchanged Unchanged(ClusterView view, bool isDraining) => new(ToAvoid(view, isDraining));

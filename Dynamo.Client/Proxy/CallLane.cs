@@ -1,10 +1,13 @@
 namespace Dynamo.Client.Proxy;
 
 /// <summary>The waiting calls and the load shedding of one party, such as an HTTP token.</summary>
-internal sealed class CallLane(Random random, bool waitsForSlowNode)
+internal sealed class CallLane(Random random, string? awaited)
 {
-    /// <summary>A party has a second lane for such calls, so that its others can overtake them.</summary>
-    public bool WaitsForSlowNode => waitsForSlowNode;
+    /// <summary>
+    /// The nodes that these calls cannot go around, or null. A party has a lane for each set of such nodes, so that its
+    /// other calls can overtake these.
+    /// </summary>
+    public string? Awaited => awaited;
 
     public Queue<Call> Waiting { get; } = [];
 

@@ -17,8 +17,8 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
     private const int Usual = 8;
     private static readonly TimeSpan LaneLife = TimeSpan.FromSeconds(10);
     private readonly Bulkhead<CallLane> _slots = new(Math.Min(Usual, maxInFlight), maxInFlight, target);
-    private readonly CallLane _own = new(random, waitsForSlowNode: false);
-    private readonly Dictionary<(object? Party, bool WaitsForSlowNode), CallLane> _lanes = [];
+    private readonly CallLane _own = new(random, awaited: null);
+    private readonly Dictionary<(object? Party, string? Awaited), CallLane> _lanes = [];
 
     // The lanes with waiting calls, which take turns.
     private readonly Queue<CallLane> _turns = [];
@@ -31,14 +31,14 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
     public int InFlight => _slots.InFlight;
 
     /// <summary>Requests in flight once all that may begin now have begun.</summary>
-    public int SoonInFlight(CallLane lane) => Math.Min(InFlight + _waiting, _slots.LimitOf(lane.WaitsForSlowNode));
+    public int SoonInFlight(CallLane lane) => Math.Min(InFlight + _waiting, _slots.LimitOf(lane.Awaited));
 
-    public CallLane LaneOf(Call call, bool waitsForSlowNode, TimeSpan now)
+    public CallLane LaneOf(Call call, string? awaited, TimeSpan now)
     {
         var party = (call.Request.Quorum as RequestSettings)?.Library.Party;
-        if (party is null && !waitsForSlowNode) return _own;
-        ref var lane = ref CollectionsMarshal.GetValueRefOrAddDefault(_lanes, (party, waitsForSlowNode), out _);
-        lane ??= new(random, waitsForSlowNode);
+        if (party is null && awaited is null) return _own;
+        ref var lane = ref CollectionsMarshal.GetValueRefOrAddDefault(_lanes, (party, awaited), out _);
+        lane ??= new(random, awaited);
         lane.UsedAt = now;
         return lane;
     }
@@ -56,7 +56,7 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
             var lane = _turns.Dequeue();
             var next = lane.Next.Peek();
             isLate = (now - (next.Made > openedAt ? next.Made : openedAt)).Ticks > next.Timeout.Ticks / 2;
-            call = isLate || _slots.Admits(lane, lane.WaitsForSlowNode) ? lane.Next.Dequeue() : null;
+            call = isLate || _slots.Admits(lane, lane.Awaited) ? lane.Next.Dequeue() : null;
             if (lane.Next.Count > 0) _turns.Enqueue(lane);
             if (call is null) continue;
             _waiting--;
@@ -69,7 +69,7 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
     public void Began(Call call, TimeSpan now)
     {
         (call.Began, call.IsInFlight) = (now, true);
-        _slots.Began(call.Lane, call.Lane.WaitsForSlowNode, now);
+        _slots.Began(call.Lane, call.Lane.Awaited, now);
     }
 
     /// <summary>A call has its outcome.</summary>
@@ -77,14 +77,14 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
     {
         if (!call.IsInFlight) return;
         call.IsInFlight = false;
-        _slots.Ended(call.Lane, call.Lane.WaitsForSlowNode, call.Began, isRefused);
+        _slots.Ended(call.Lane, call.Lane.Awaited, call.Began, isRefused);
     }
 
     /// <summary>Queues a refused call again, if this client can relieve the nodes by sending fewer at a time.</summary>
     public bool TryRequeue(Call call, string refusal)
     {
         var isBusy = call.Refusal is not null || InFlight + _waiting + _refused.Count >= Usual;
-        if (!isBusy || _slots.LimitOf(call.Lane.WaitsForSlowNode) == 1) return false;
+        if (!isBusy || _slots.LimitOf(call.Lane.Awaited) == 1) return false;
         call.Restart(refusal);
         _refused.Enqueue(call);
         return true;

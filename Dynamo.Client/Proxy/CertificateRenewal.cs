@@ -1,13 +1,11 @@
 using Akka.Actor;
 using Dynamo.Core.Membership;
-using Dynamo.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Dynamo.Client.Proxy;
 
 /// <summary>A proxy's part in the move to a renewed certificate: it keeps calls away from the node whose turn it is.</summary>
-internal sealed class CertificateRenewal(
-    ActorSystem system, ClusterAccess cluster, Attempts attempts, DynamoClientOptions options, IActorRef proxy)
+internal sealed class CertificateRenewal(ActorSystem system, ClusterAccess cluster, Attempts attempts, DynamoClientOptions options)
 {
     private readonly Reconnects? _reconnects = Reconnects.Of(system);
     private readonly ILogger _logger = options.Loggers.CreateLogger("Dynamo.Client");
@@ -26,7 +24,7 @@ internal sealed class CertificateRenewal(
         if (turn is not var (address, since, isClosed) || router.NodeAt(address) is not { } node) return;
 
         // A message makes Akka.Remote dial.
-        if (isClosed) NodePaths.GossiperAt(system, address).Tell(new DirectoryRequest(cluster.Directory!.StateHash), proxy);
+        if (isClosed) cluster.Ask(address);
         if (router.State!.Present.Any(other => other.Id != node && router.Reach.Answers(other.Id))) router.Avoided = node;
         // The queue gives up on a call after half of its timeout.
         else HoldsCalls = now - since < options.Timeout / 3;

@@ -63,7 +63,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _hedges = new HedgedReads(options);
         _cluster = new ClusterAccess((ExtendedActorSystem)Context.System, options, random, Self);
         _attempts = new Attempts(_cluster, _outbox, ReplyAddresses.Of(Context.System).NextCounterStart());
-        _renewal = new CertificateRenewal(Context.System, _cluster, _attempts, options, Self);
+        _renewal = new CertificateRenewal(Context.System, _cluster, _attempts, options);
         _router = _cluster.Router;
         _backlogOf = _outbox.BacklogOf;
     }
@@ -148,7 +148,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         {
             if (call.IsOver || call.Cancellation.IsCancellationRequested) continue;
             _calls.Add(call);
-            call.Lane = _queue.LaneOf(call, _cluster.WaitsForSlowNode(call.Request), now);
+            call.Lane = _queue.LaneOf(call, _cluster.AwaitedBy(call.Request), now);
             _starvation.Ran(call.Made, now);
             if (now >= call.Deadline) End(call, Failures.Unsent(call, _queue.InFlight));
             else if (!call.IsFollowUp && call.Lane.Shedding.Shed(now) is { } shed) End(call, shed);

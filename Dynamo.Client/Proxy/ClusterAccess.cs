@@ -185,9 +185,17 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     /// <summary>The options of the key's bucket.</summary>
     public BucketOptions OptionsOf(StorageKey key) => Directory!.State.OptionsOf(key.Bucket, Directory.Defaults);
 
-    /// <summary>False while the directory is unknown.</summary>
-    public bool WaitsForSlowNode(ClientRequest request) =>
-        Directory is { } directory && request.WaitsForSlowNode(directory.State, directory.Defaults);
+    /// <summary>Names the nodes that a request cannot go around, as in "n1,n3".</summary>
+    /// <returns>Null: there are none, or the ring is unknown.</returns>
+    public string? AwaitedBy(ClientRequest request)
+    {
+        if (Directory is not { State.Ring.Serving.IsNone: false } directory) return null;
+        var bucket = request.BucketName;
+        var count = request.AwaitedReplicas(directory.State.OptionsOf(bucket, directory.Defaults), directory.IsMoving(bucket));
+        if (count <= 0) return null;
+        var replicas = Placement.For(directory.State, request.Key, count).Primaries.ToArray();
+        return string.Join(',', replicas.Order());
+    }
 
     /// <summary>A node that does not know a bucket as linearizable would serve a stale read of it.</summary>
     public StaleReads StaleOf(ClientRequest request) =>
@@ -271,13 +279,16 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         _entrance.Tell(request, proxy);
     }
 
-    // A node's own client lets its node gossip with a stranger first.
-    private void Ask(NodeAddress address)
+    /// <summary>Asks a node for the directory. A node's own client lets its node gossip with a stranger first.</summary>
+    public void Ask(NodeAddress address)
     {
         if (!IsInsideContact || IsAdmitted(address)) NodePaths.GossiperAt(system, address).Tell(Question(), proxy);
         else NodePaths.GossiperAt(system, options.Contacts[0]).Tell(new Introduce(address), proxy);
     }
 
-    private DirectoryRequest Question() =>
-        new(_home.Home is null || _home.HasRival ? DirectoryRequest.Choosing : Directory!.StateHash);
+    private DirectoryRequest Question()
+    {
+        if (_home.Home is null || _home.HasRival) return new(DirectoryRequest.Choosing);
+        return new(Directory!.StateHash) { WantsMoves = Directory.State.Level >= FeatureLevel.V0160 };
+    }
 }

@@ -29,7 +29,11 @@ internal static class MessageRights
     {
         ClientReplies batch when batch.Replies.Any(static reply => reply is ListReply) => RedactPages(batch, rights),
         // The hash stays that of the whole state, which every reply carries.
-        ClusterDirectory directory => directory with { State = VisibleState.Of(directory.State, rights) },
+        ClusterDirectory directory => directory with
+        {
+            State = VisibleState.Of(directory.State, rights),
+            MovingBuckets = [.. directory.MovingBuckets.Where(rights.Sees)],
+        },
         LinkReport report => new LinkReport(
             report.Node, report.Now, report.HasHints, VisibleState.Of(report.State, rights),
             [.. report.Links.Select(static link =>

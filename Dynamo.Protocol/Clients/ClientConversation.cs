@@ -52,22 +52,23 @@ internal abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides 
         };
     }
 
-    /// <summary>Whether one slow replica can hold the request up for its whole timeout.</summary>
-    internal bool WaitsForSlowNode(ClusterState state, BucketOptions defaults)
+    /// <summary>How many of the key's first replicas can each hold the request up for its whole timeout.</summary>
+    /// <param name="bucket">The options of its bucket.</param>
+    /// <param name="isMoving">The bucket's N is changing, so the request may need each of the former primaries.</param>
+    /// <returns>0: the request can go around any one replica.</returns>
+    internal int AwaitedReplicas(BucketOptions bucket, bool isMoving)
     {
-        var bucket = BucketName;
-        // While N changes, a request may need each of the former primaries. Only a node's own client knows the moves.
-        if (state.OpenMoveOf(bucket) is not null) return true;
-        var quorum = Quorum.UncheckedOver(state.OptionsOf(bucket, defaults).Quorum);
-        return this switch
+        var quorum = Quorum.UncheckedOver(bucket.Quorum);
+        var needed = this switch
         {
-            // Only the first replica decides a condition.
-            PutRequest { Terms.Condition: not PutCondition.None } => true,
             // An update of a data type reads first.
-            PutRequest { Terms.Operation: not null } => Math.Max(quorum.NodesPerWrite, quorum.NodesPerRead) >= quorum.N,
-            PutRequest => quorum.NodesPerWrite >= quorum.N,
-            _ => quorum.NodesPerRead >= quorum.N,
+            PutRequest { Terms.Operation: not null } => Math.Max(quorum.NodesPerWrite, quorum.NodesPerRead),
+            PutRequest => quorum.NodesPerWrite,
+            _ => quorum.NodesPerRead,
         };
+        if (isMoving || needed >= quorum.N) return quorum.N;
+        // Only the first replica decides a condition.
+        return this is PutRequest { Terms.Condition: not PutCondition.None } ? 1 : 0;
     }
 }
 

@@ -16,6 +16,11 @@ internal sealed record DirectoryRequest(ulong KnownHash) : IWireMessage
 
     /// <summary>The known hash of a client that must choose a cluster, and so asks for <see cref="ClusterDirectory.IsInMemory"/>.</summary>
     internal const ulong Choosing = ulong.MaxValue - 1;
+
+    /// <summary>
+    /// Asks for <see cref="ClusterDirectory.MovingBuckets"/>, as <see cref="Choosing"/> does. Nodes of 0.15.0 reject the flag.
+    /// </summary>
+    internal bool WantsMoves { get; init; }
 }
 
 /// <summary>
@@ -34,6 +39,11 @@ internal sealed record ClusterDirectory(
 
     /// <summary>The node keeps its data only in memory. Set only in the response to <see cref="DirectoryRequest.Choosing"/>.</summary>
     internal bool IsInMemory { get; init; }
+
+    /// <summary>The buckets whose N is changing. Only for a client that asks, because clients of 0.15.0 reject the list.</summary>
+    public ImmutableArray<string> MovingBuckets { get; init; } = [];
+
+    internal bool IsMoving(string bucket) => State.OpenMoveOf(bucket) is not null || MovingBuckets.Contains(bucket);
 }
 
 /// <param name="Unreachable">The nodes that requests should avoid: those that the node believes down, and itself while it is being drained.</param>

@@ -74,8 +74,12 @@ public sealed class MessageRightsTests
                 .With(SiteState.Empty.With(MarkKind.Fill, name, new SiteMark(1)).With(MarkKind.Change, name, new SiteMark(1)))
                 .With(GrantEntries.With(TaggedEntries.Empty, new("token:b", AccessRight.Read, name), 1));
         }
-        var directory =
-            Redacted(new ClusterDirectory("east", N1, state, 7, [], BucketOptions.Default, new(1, 1)) { IsWhole = true });
+        var directory = Redacted(new ClusterDirectory("east", N1, state, 7, [], BucketOptions.Default, new(1, 1))
+        {
+            IsWhole = true,
+            MovingBuckets = [Bucket, Secret],
+        });
+        Assert.Equal(Bucket, Assert.Single(directory.MovingBuckets));
         Assert.Equal(["indexes.east", Bucket], directory.State.Buckets.Keys);
         Assert.Equal(7UL, directory.StateHash);
         Redacted(new LinkReport(

@@ -203,6 +203,8 @@ internal static class Samples
         ["directory"] = new ClusterDirectory("dynamo", N1, State, 1, [N2], BucketOptions.Default, new RequestLimits(1024, 1 << 20)),
         ["directory in memory"] =
             new ClusterDirectory("dynamo", N1, State, 1, [], BucketOptions.Default, new(1024, 1 << 20)) { IsInMemory = true },
+        ["directory with a move"] =
+            new ClusterDirectory("dynamo", N1, State, 1, [], BucketOptions.Default, new(1024, 1 << 20)) { MovingBuckets = ["logs"] },
         ["directory unchanged"] = new DirectoryUnchanged([N1, N2]),
         ["status request"] = StatusRequest.Instance,
         ["status"] = new NodeStatus(N1, "0.1.0", 4711, 60_000, "sqlite", 1, 5, 0x0102030405060708, [N2], 10, 1000, 3, 0.5, 12.25, true),

@@ -1,5 +1,4 @@
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 
@@ -12,19 +11,19 @@ public sealed class SlowReplicaTests
 
     public static TheoryData<QuorumOverrides, string> Cases => new()
     {
-        { QuorumOverrides.None, "conditional put" },
-        { new(R: 3), "get, conditional put" },
-        { new(PR: 3), "get, conditional put" },
-        { new(W: 3), "put, conditional put" },
-        { new(PW: 3), "put, conditional put" },
-        { new(DW: 3), "put, conditional put" },
-        { new(N: 2), "get, put, conditional put" },
-        { new(N: 5, R: 3, W: 3), "conditional put" },
+        { QuorumOverrides.None, "get 0, put 0, conditional put 1" },
+        { new(R: 3), "get 3, put 0, conditional put 1" },
+        { new(PR: 3), "get 3, put 0, conditional put 1" },
+        { new(W: 3), "get 0, put 3, conditional put 3" },
+        { new(PW: 3), "get 0, put 3, conditional put 3" },
+        { new(DW: 3), "get 0, put 3, conditional put 3" },
+        { new(N: 2), "get 2, put 2, conditional put 2" },
+        { new(N: 5, R: 3, W: 3), "get 0, put 0, conditional put 1" },
     };
 
     [Theory]
     [MemberData(nameof(Cases), DisableDiscoveryEnumeration = true)]
-    public void A_request_waits_if_it_has_a_condition_or_a_quorum_of_N(QuorumOverrides quorum, string expected)
+    public void A_condition_awaits_the_first_replica_and_a_quorum_of_N_awaits_all(QuorumOverrides quorum, string expected)
     {
         var put = new PutRequest(1, Key, Context: default, Value: default, IsDelete: false, WriteId: 1, quorum, TimeoutMs: 1000);
         (string Name, ClientRequest Request)[] requests =
@@ -34,8 +33,11 @@ public sealed class SlowReplicaTests
             ("conditional put", put with { Terms = new(PutCondition.IfAbsent) }),
         ];
 
-        var waiting = requests.Where(named => named.Request.WaitsForSlowNode(ClusterState.Empty, BucketOptions.Default));
+        var awaited = requests.Select(
+            named => $"{named.Name} {named.Request.AwaitedReplicas(BucketOptions.Default, isMoving: false)}");
 
-        Assert.Equal(expected, string.Join(", ", waiting.Select(named => named.Name)));
+        Assert.Equal(expected, string.Join(", ", awaited));
+        Assert.All(requests, named => Assert.Equal(
+            quorum.N ?? BucketOptions.Default.Quorum.N, named.Request.AwaitedReplicas(BucketOptions.Default, isMoving: true)));
     }
 }

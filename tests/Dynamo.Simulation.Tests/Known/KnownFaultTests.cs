@@ -63,8 +63,9 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 700),
         () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 1000),
         () => RegisterScripts.GetOnSlowDisksAfterRefusedPut(syncMs: 1400),
-        () => CrowdingCourses.ReadBesidePausedFormerPrimary(isInsideNode: true),
-        CrowdingCourses.PutIfAbsentBesidePausedFirstReplica,
+        CrowdingCourses.ReadInNodeBesidePausedFormerPrimary,
+        () => CrowdingCourses.PutIfAbsentBesidePausedFirstReplica(quietOnesAreConditional: false),
+        () => CrowdingCourses.PutIfAbsentBesidePausedFirstReplica(quietOnesAreConditional: true),
     ];
 
     /// <summary>Such scripts that take more than ten seconds.</summary>

@@ -1,4 +1,3 @@
-using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -17,13 +16,7 @@ internal sealed record KnownFault(string Name, Func<SimulationRun> Script, Func<
 /// </summary>
 internal static class KnownFaults
 {
-    public static IReadOnlyList<KnownFault> All { get; } =
-    [
-        new(
-            "crowded-out-while-n-changes",
-            () => CrowdingCourses.ReadBesidePausedFormerPrimary(isInsideNode: false),
-            (found, _) => found.Text.StartsWith(CrowdingCourses.CrowdedOutByMove, StringComparison.Ordinal)),
-    ];
+    public static IReadOnlyList<KnownFault> All { get; } = [];
 
     /// <returns>Null: the violation is new.</returns>
     public static string? NameOf(Violation found, SimWorld world) => All.FirstOrDefault(fault => fault.Signature(found, world))?.Name;

@@ -69,6 +69,7 @@ internal static class Courses
         ["CallersShareOneQueue"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodSharedClient),
         ["BucketsShareOneLimit"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodCoordinators),
         ["FullQuorumsUnseen"] = new(Rule.Available, CrowdingCourses.WriteAll, CrowdingCourses.WriteAllBesideHungDisk),
+        ["MovesUnseen"] = new(Rule.Available, LateReplicaCourses.SlowDetection, CrowdingCourses.ReadBesidePausedFormerPrimary),
         ["StopsUnannounced"] = new(Rule.Available, StopCourses.Options, StopCourses.StopBesideDeadMember),
         ["ClientsNotTold"] = new(Rule.Available, new(Nodes: 3), StopCourses.PutFromIdleClient),
         ["StoppingNodesVote"] = new(Rule.StoppingNodesAbstain, RestartCourses.FourNodes, RestartCourses.ReadDuringHandoff),

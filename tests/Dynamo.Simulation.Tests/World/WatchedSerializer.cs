@@ -148,6 +148,7 @@ internal sealed class WatchedSerializer : SerializerWithStringManifest, IDirectS
             (WireMutation.OptionsNotAwaited, ClusterDirectory directory) =>
                 directory with { State = directory.State.Merge(_world.Cluster!.State) },
             (WireMutation.FullQuorumsUnseen, ClusterDirectory directory) => directory with { Defaults = BucketOptions.Default },
+            (WireMutation.MovesUnseen, ClusterDirectory directory) => directory with { MovingBuckets = [] },
             (WireMutation.FencesStayAtContact, ClusterDirectory directory) when _process.Name == BackupMutations.RestoreProcess =>
                 directory with { State = directory.State.Merge(_world.Cluster!.Nodes[0].FullState), Unreachable = [] },
             (WireMutation.DropSkipsHints, HintKeys hints) => hints with { Keys = [] },

@@ -305,6 +305,9 @@ public enum WireMutation
     /// <summary>A client does not learn that the default quorum needs all replicas.</summary>
     FullQuorumsUnseen,
 
+    /// <summary>A client does not learn that a bucket's N is changing.</summary>
+    MovesUnseen,
+
     /// <summary>On the fast path, a put keeps its value in the receive buffer, which is then overwritten.</summary>
     FastPathKeepsBuffer,
 
