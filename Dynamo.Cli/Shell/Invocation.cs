@@ -65,7 +65,7 @@ internal static class Invocation
         _ => e.Message,
     };
 
-    private static int StatusOf(Exception e) => e switch
+    public static int StatusOf(Exception e) => e switch
     {
         UsageException or DynamoBadRequestException or DynamoBadContextException => ExitCodes.BadUsage,
         DynamoConditionException => ExitCodes.ConditionFailed,

@@ -1,6 +1,6 @@
 namespace Dynamo.Core.Errors;
 
-/// <summary>The stable names of failures, in exceptions, HTTP problems and JSON output (docs/use/client.md#errors).</summary>
+/// <summary>The stable names of failures, in exceptions, HTTP problems and JSON output (docs/reference/errors.md).</summary>
 public static class FailureCodes
 {
     public const string BadRequest = "bad-request";
