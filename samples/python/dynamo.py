@@ -1,4 +1,4 @@
-"""A small AkkaDynamo client for JSON values, over HTTP. See docs/use/python-and-node.md."""
+"""A small AkkaDynamo client for JSON values, over HTTP. See samples/python-and-node.md."""
 import http.client
 import json
 import random

@@ -6,7 +6,7 @@ using Dynamo.Cli.Shared;
 
 namespace Dynamo.Cli.Tests;
 
-/// <summary>Nested JSON, arrays, and the exports of other stores (docs/learn/coming-from.md).</summary>
+/// <summary>Nested JSON, arrays, and the exports of other stores (docs/use/import-export.md).</summary>
 public sealed partial class ImportFileTests
 {
     [Theory]

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>The hosted service of docs/use/function-indexes.md, on the shared cluster.</summary>
+/// <summary>The hosted service of docs/use/indexes.md, on the shared cluster.</summary>
 public sealed partial class DataCommandsTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>The programs of docs/use/python-and-node.md, on the shared cluster.</summary>
+/// <summary>The programs of samples/python-and-node.md, on the shared cluster.</summary>
 public sealed partial class DataCommandsTests
 {
     [PythonFact]
@@ -55,7 +55,7 @@ public sealed partial class DataCommandsTests
     {
         var (root, node) = (Path.GetFullPath($"{here}/../../.."), await nodes.Cli.HttpAsync());
         // Nothing listens at the first address, so the client must fail over. Each language has its own bucket.
-        var page = (await File.ReadAllTextAsync($"{root}/docs/use/python-and-node.md"))
+        var page = (await File.ReadAllTextAsync($"{root}/samples/python-and-node.md"))
             .Replace("127.0.0.1:8100", $"127.0.0.1:{Cli.FreePorts(1)}", StringComparison.Ordinal)
             .Replace("http://127.0.0.1:8101", node, StringComparison.Ordinal)
             .Replace("http://127.0.0.1:8102", node, StringComparison.Ordinal)

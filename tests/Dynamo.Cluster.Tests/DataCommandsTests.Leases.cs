@@ -1,6 +1,6 @@
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>The scripts of docs/use/leases.md, on the shared cluster. <see cref="TutorialTests"/> runs its program.</summary>
+/// <summary>The scripts of samples/leases.md, on the shared cluster.</summary>
 public sealed partial class DataCommandsTests
 {
     [Theory]
@@ -8,7 +8,7 @@ public sealed partial class DataCommandsTests
     [InlineData("## Over HTTP")]
     public async Task A_lease_is_taken_renewed_lost_and_released_as_the_manual_says(string heading)
     {
-        var page = (await File.ReadAllTextAsync($"{TutorialTests.RootOf()}/docs/use/leases.md"))
+        var page = (await File.ReadAllTextAsync($"{TutorialTests.RootOf()}/samples/leases.md"))
             .Replace("http://127.0.0.1:8100", await nodes.Cli.HttpAsync(), StringComparison.Ordinal);
 
         var ran = await nodes.Cli.PasteAsync($$"""

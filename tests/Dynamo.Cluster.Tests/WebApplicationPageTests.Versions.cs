@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Dynamo.Cluster.Tests;
 
-// "Deploying a new version" in docs/use/declared-buckets.md: its diffs make version 2 of the shop.
+// "Deploying a new version" in docs/use/aspnet.md: its diffs make version 2 of the shop.
 public sealed partial class WebApplicationPageTests
 {
     [Fact]
@@ -43,7 +43,7 @@ public sealed partial class WebApplicationPageTests
 
     private static async Task<string> DeploymentStepsAsync()
     {
-        var page = await File.ReadAllTextAsync(Path.Combine(TutorialTests.RootOf(), "docs/use/declared-buckets.md"));
+        var page = await File.ReadAllTextAsync(Path.Combine(TutorialTests.RootOf(), "docs/use/aspnet.md"));
         var section = page.Split("\n## ")
             .Single(text => text.StartsWith("Deploying a new version", StringComparison.Ordinal));
         // The blocks are indented as parts of numbered steps.
