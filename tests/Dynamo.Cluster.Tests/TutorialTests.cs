@@ -37,7 +37,8 @@ public sealed partial class TutorialTests : IDisposable
         await PasteAsync("clone/artifacts/tools/dynamo up --detach");
 
         foreach (var sequel in await Task.WhenAll(
-            PageAsync("learn/data-modelling.md"), PageAsync("use/function-indexes.md"), PageAsync("use/leases.md")))
+            PageAsync("learn/data-modelling.md"), PageAsync("learn/time-series.md"),
+            PageAsync("use/indexes.md", start: "## Indexes by a C# function"), PageAsync("use/leases.md")))
         {
             await File.WriteAllTextAsync(Path.Combine(_dynamo.Folder, "Program.cs"), string.Concat(Blocks(sequel, "csharp")));
             await PasteAsync($"""
@@ -48,11 +49,10 @@ public sealed partial class TutorialTests : IDisposable
             Assert.Equal(string.Concat(Blocks(sequel, "text")), await PasteAsync("dotnet run --no-build"));
         }
 
-        async Task<string> PageAsync(string name)
+        async Task<string> PageAsync(string name, string start = "")
         {
             var text = await File.ReadAllTextAsync(Path.Combine(root, "docs", name));
-            // The rest of that page is for other languages.
-            text = text.Split("\n## By hand\n")[0];
+            text = text[text.IndexOf(start, StringComparison.Ordinal)..];
             text = Port().Replace(text, m => $"127.0.0.1:{port + int.Parse(m.Groups[1].Value)}");
             // On a machine that runs other tests, compiling the client can outlast its default timeout.
             return Replaced(text, $":{port + 2}\")", $":{port + 2},Timeout=30s\")");
