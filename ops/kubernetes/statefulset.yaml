@@ -1,5 +1,5 @@
 # First create the secrets dynamo-secret, dynamo-tls and dynamo-tls-env, and apply network-policy.yaml with this file: see
-# "Kubernetes" in docs/operate/platforms.md, which also covers updates and scaling. No pod starts without them.
+# "Kubernetes" in docs/operate/containers.md, which also covers updates and scaling. No pod starts without them.
 # Pods have stable names, which are the nodes' names and, through the headless service, their addresses. The first three
 # found the ring.
 apiVersion: v1

@@ -1,4 +1,4 @@
-# What to do about each: docs/reference/metrics.md. Tested by alerts.test.yml: promtool test rules ops/prometheus/alerts.test.yml
+# What to do about each: docs/operate/monitoring.md. Tested by alerts.test.yml: promtool test rules ops/prometheus/alerts.test.yml
 groups:
   - name: dynamo
     rules:

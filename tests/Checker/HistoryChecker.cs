@@ -3,7 +3,7 @@ using Dynamo.Core.Versioning;
 
 namespace Dynamo.Tests.Checker;
 
-/// <summary>Checks each response about one key, negative responses too, against docs/reference/promises.md.</summary>
+/// <summary>Checks each response about one key, negative responses too, against docs/reference/guarantees.md.</summary>
 public sealed class HistoryChecker
 {
     private readonly List<Violation> _found = [];

@@ -8,7 +8,7 @@ using static Dynamo.Cluster.Tests.SecurityPage;
 
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>docs/operate/security.md: its certificates and its configuration, and what each role may do then.</summary>
+/// <summary>docs/operate/certificates.md: its certificates and its configuration, and what each role may do then.</summary>
 [Collection(Crowd.Nodes)]
 public sealed class CertificateTests : IDisposable
 {

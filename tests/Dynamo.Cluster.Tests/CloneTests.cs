@@ -3,14 +3,14 @@ using Dynamo.Client;
 
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>The steps of docs/operate/cloning.md, beside a running original of three nodes.</summary>
+/// <summary>"Clone a cluster" in docs/operate/disasters.md, beside a running original of three nodes.</summary>
 [Collection(Crowd.Clusters)]
 public sealed class CloneTests : IDisposable
 {
     private const string Shop = "dynamo.cluster { name = shop, secret = \"the secret of the original\" }";
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
-    private static readonly string Page = File.ReadAllText(Path.Combine(TutorialTests.RootOf(), "docs", "operate", "cloning.md"))
-        .Replace("\n   ", "\n", StringComparison.Ordinal);
+    private static readonly string Page = File.ReadAllText(Path.Combine(TutorialTests.RootOf(), "docs", "operate", "disasters.md"))
+        .Split("## Clone a cluster\n")[1].Replace("\n   ", "\n", StringComparison.Ordinal);
 
     private readonly Cli _dynamo = new();
     private readonly HttpClient _http = new();

@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>The steps of docs/operate/security.md by which credentials change while a cluster serves.</summary>
+/// <summary>The steps of docs/operate/certificates.md by which credentials change while a cluster serves.</summary>
 [Collection(Crowd.Clusters)]
 public sealed class CredentialLifeTests(ITestOutputHelper output) : IDisposable
 {

@@ -6,9 +6,11 @@ public sealed class DisasterTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
+    // CloneTests runs the commands of the last section.
     private static readonly string[] Blocks =
         TutorialTests.Blocks(
-            File.ReadAllText(Path.Combine(TutorialTests.RootOf(), "docs", "operate", "disasters.md")), "sh");
+            File.ReadAllText(Path.Combine(TutorialTests.RootOf(), "docs", "operate", "disasters.md"))
+                .Split("## Clone a cluster\n")[0], "sh");
 
     private readonly Cli _dynamo = new();
 

@@ -6,7 +6,7 @@ using Dynamo.Client.Indexes;
 
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>The steps of docs/use/erasure.md, judged by the bytes in the nodes' files.</summary>
+/// <summary>The steps of docs/operate/erasure.md, judged by the bytes in the nodes' files.</summary>
 [Collection(Crowd.Clusters)]
 public sealed partial class ErasureTests : IDisposable
 {
@@ -48,7 +48,7 @@ public sealed partial class ErasureTests : IDisposable
         Assert.All(
             ["n1", "n2", "n3"], node => Assert.Contains(before, file => file.Contains($"/{node}/", StringComparison.Ordinal)));
 
-        var page = await File.ReadAllTextAsync($"{TutorialTests.RootOf()}/docs/use/erasure.md");
+        var page = await File.ReadAllTextAsync($"{TutorialTests.RootOf()}/docs/operate/erasure.md");
         var output = await RunAsync(string.Concat(Step.Matches(page).Select(step => step.Groups["commands"].Value)));
 
         Assert.Contains($"deleted {Items} items\n", output);

@@ -7,8 +7,8 @@ using Xunit.Abstractions;
 namespace Dynamo.Cluster.Tests;
 
 /// <summary>
-/// The rolling restart of docs/operate/restarts.md, behind that page's HAProxy. With a fourth node, a fallback takes the writes
-/// that a stopping node refuses, and one slow disk stores them late. All timeouts are the defaults, so no other
+/// The rolling restart of docs/operate/upgrades.md, behind the HAProxy of ops/README.md. With a fourth node, a fallback takes
+/// the writes that a stopping node refuses, and one slow disk stores them late. All timeouts are the defaults, so no other
 /// test runs beside it. DYNAMO_RESTART_RATE sets the requests a second, and DYNAMO_RESTART_FROM the folder of the programs
 /// that the cluster starts on, which makes the first round an upgrade.
 /// </summary>
@@ -21,7 +21,8 @@ public sealed partial class RollingRestartTests(ITestOutputHelper output) : IDis
     private readonly Cli _dynamo = new();
     private readonly int _port = Cli.FreePorts(Nodes);
     private readonly int _balancerPort = Cli.FreePorts(1);
-    private readonly string _page = File.ReadAllText(Path.Combine(TutorialTests.RootOf(), "docs", "operate", "restarts.md"));
+    private readonly string _page = File.ReadAllText(Path.Combine(TutorialTests.RootOf(), "docs", "operate", "upgrades.md"));
+    private readonly string _opsPage = File.ReadAllText(Path.Combine(TutorialTests.RootOf(), "ops", "README.md"));
 
     public void Dispose() => _dynamo.Dispose();
 
@@ -105,7 +106,7 @@ public sealed partial class RollingRestartTests(ITestOutputHelper output) : IDis
 
     private string WriteBalancerConfig()
     {
-        var config = $"{TutorialTests.Blocks(_page, "haproxy").Single().TrimEnd()}\n  server n4 n4.example.org:8100\n"
+        var config = $"{TutorialTests.Blocks(_opsPage, "haproxy").Single().TrimEnd()}\n  server n4 n4.example.org:8100\n"
             .Replace("bind :8100", $"bind 127.0.0.1:{_balancerPort}", StringComparison.Ordinal);
         config = Server().Replace(config, server => $"127.0.0.1:{_port + 1000 + int.Parse(server.Groups[1].Value) - 1}");
         var file = Path.Combine(_dynamo.Folder, "haproxy.cfg");

@@ -3,11 +3,11 @@ using System.Text.RegularExpressions;
 
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>The commands and settings of docs/operate/security.md.</summary>
+/// <summary>The commands and settings of docs/operate/certificates.md and security.md.</summary>
 internal static partial class SecurityPage
 {
-    /// <summary>The page's first block of code that has this text.</summary>
-    public static string Block(string text) => Blocks().Matches(File.ReadAllText(Page()))
+    /// <summary>The pages' first block of code that has this text.</summary>
+    public static string Block(string text) => Blocks().Matches(Page("certificates.md") + Page("security.md"))
         .Select(match => match.Groups[1].Value).First(block => block.Contains(text, StringComparison.Ordinal));
 
     /// <summary>Runs lines that must succeed.</summary>
@@ -22,8 +22,8 @@ internal static partial class SecurityPage
         return outcome.Output;
     }
 
-    private static string Page([CallerFilePath] string here = "") =>
-        Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "operate", "security.md");
+    private static string Page(string name, [CallerFilePath] string here = "") =>
+        File.ReadAllText(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "operate", name));
 
     [GeneratedRegex(@"^ *```\w*\n(.*?)^ *```$", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Blocks();

@@ -40,7 +40,7 @@ public sealed class SiteProcedureTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task A_lost_site_is_given_up_and_filled_again()
     {
-        var steps = _manual.StepsOf("Losing a site");
+        var steps = _manual.StepsOf("Losing a data centre");
         foreach (var node in _east.Nodes) node.Kill();
         foreach (var node in _east.Nodes) node.LoseDisk();
         await _manual.UntilStatusHasAsync(West, "link to east: east does not respond");
@@ -57,7 +57,7 @@ public sealed class SiteProcedureTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Writers_fail_over_while_the_secret_rotates_and_a_site_retires()
     {
-        await FollowAsync(_manual.StepsOf("Waiting for other sites"));
+        await FollowAsync(_manual.StepsOf("Waiting for other data centres"));
         await FollowAsync(_manual.StepsOf("Planned failover and failback"));
         Assert.Equal("apple\npaid\n", await _manual.DoneAsync(West, "dynamo get early; dynamo get order:7"));
 
@@ -67,11 +67,11 @@ public sealed class SiteProcedureTests : IAsyncLifetime, IDisposable
         await FollowAsync(_manual.StepsOf("Rotating the secret"));
         Assert.Equal("pear\n", await _manual.DoneAsync(East, "dynamo get late"));
 
-        await FollowAsync(_manual.StepsOf("Buckets that stay in some sites"));
+        await FollowAsync(_manual.StepsOf("Buckets that stay in some data centres"));
         await _manual.DoneAsync(East, "dynamo put home fig --bucket B; dynamo put last plum");
         Assert.NotEqual(0, (await _manual.RunAsync(West, "dynamo put away fig --bucket B")).Status);
 
-        await FollowAsync(_manual.StepsOf("Retiring a site"));
+        await FollowAsync(_manual.StepsOf("Retiring a data centre"));
         Assert.Equal("plum\n", await _manual.DoneAsync(West, "dynamo get last"));
     }
 
@@ -87,7 +87,7 @@ public sealed class SiteProcedureTests : IAsyncLifetime, IDisposable
         await StartAsync(_east);
         await _manual.UntilStatusLacksAsync(West, "refilling");
 
-        await FollowAsync(_manual.StepsOf("Recovering a site from copies"));
+        await FollowAsync(_manual.StepsOf("Recovering a data centre from copies"));
 
         Assert.Equal("apple\npear\n", await _manual.DoneAsync(East, "dynamo get early; dynamo get only-west"));
     }

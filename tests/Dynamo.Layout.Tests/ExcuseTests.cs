@@ -10,7 +10,7 @@ public sealed class ExcuseTests
     [Fact]
     public void Excuses_match_the_limits_one_to_one()
     {
-        var limits = File.ReadLines(Repository.At("docs/reference/promises.md")).SkipWhile(line => line != "## Limits")
+        var limits = File.ReadLines(Repository.At("docs/reference/guarantees.md")).SkipWhile(line => line != "## Limits")
             .Where(line => line.StartsWith("- ", StringComparison.Ordinal))
             .Select(line => line.Split("**")[1].TrimEnd('.').Replace(" ", "", StringComparison.Ordinal)).ToArray();
 

@@ -6,7 +6,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Dynamo.Page.Tests;
 
-/// <summary>Takes the pictures of docs/operate/live-page.md from a real cluster, when it is asked to.</summary>
+/// <summary>Takes the manual's pictures of the live page from a real cluster, when it is asked to.</summary>
 public sealed class PictureTests : IAsyncLifetime
 {
     private readonly LiveCluster _cluster = new("--nodes", "5");
@@ -106,7 +106,7 @@ public sealed class PictureTests : IAsyncLifetime
 public sealed class PicturesFactAttribute : FactAttribute
 {
     public PicturesFactAttribute() => Skip = Browser.Path is null ? "there is no chromium"
-        : IsAsked ? null : "DYNAMO_WRITE_DOCS=1 takes the pictures of docs/operate/live-page.md";
+        : IsAsked ? null : "DYNAMO_WRITE_DOCS=1 takes the manual's pictures of the live page";
 
     public static bool IsAsked => Environment.GetEnvironmentVariable("DYNAMO_WRITE_DOCS") == "1";
 }
