@@ -165,7 +165,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     /// <summary>Writes a value if the key has none: it was never written, or is deleted or expired.</summary>
     /// <remarks>
     /// The store is always writable, so this is no lock: while nodes disagree on which of them are up, two such puts may both be carried out, and become
-    /// siblings. <see cref="PutResult.Condition"/> says how the condition was checked; docs/use/conditional-puts.md says what that guarantees.
+    /// siblings. <see cref="PutResult.Condition"/> says how the condition was checked; docs/use/compare-and-set.md says what that guarantees.
     /// In a linearizable bucket, at most one of them wins: set <see cref="RequestSettings.RequireLinearizable"/> to
     /// rely on that.
     /// </remarks>

@@ -2,7 +2,7 @@ using Akka.Configuration;
 
 namespace Dynamo.Client;
 
-/// <summary>TLS between a client and the nodes; they must have it too. docs/operate/security.md says how to make the files.</summary>
+/// <summary>TLS between a client and the nodes; they must have it too. docs/operate/certificates.md says how to make the files.</summary>
 /// <param name="Certificate">PKCS#12 or PEM file with the client's certificate. Its organizational unit is <c>client</c> or <c>admin</c>.</param>
 /// <param name="Password">Of that file or of the key; empty: none.</param>
 /// <param name="Authorities">PEM file with the authorities whose nodes are trusted; empty: those of the operating system.</param>

@@ -8,7 +8,7 @@ namespace Dynamo.Protocol;
 
 /// <summary>
 /// Keeps records from crossing between two clusters, and between an old store and any other until gossip has judged it
-/// (docs/decisions/roll-calls.md). <see cref="Asking"/> stamps each request, and the receiver compares. Thread-safe.
+/// (docs/decisions/replication.md). <see cref="Asking"/> stamps each request, and the receiver compares. Thread-safe.
 /// </summary>
 internal sealed class StoreFence
 {

@@ -32,7 +32,7 @@ internal sealed class Replicas
     public Replicas(NodeServices node, ActorSystem system, PendingAsks asks, StoreTimes times, ClusterView view)
     {
         (_node, _system, _asks, _times, _view) = (node, system, asks, times, view);
-        // docs/decisions/flow-control.md gives the reasons for these values.
+        // docs/decisions/overload.md gives the reasons for these values.
         var remote = new PeerQueueLimits(
             node.Settings.Limits.ReplicaQueue, node.Settings.Limits.BatchBytes,
             Window: 4, MaxWait: TimeSpan.FromMilliseconds(20), Linger, MinBatch: node.Lingers ? 16 : 0);

@@ -12,7 +12,7 @@ namespace Dynamo.Actors.Feeds;
 
 /// <summary>
 /// Serves feed consumers: their polls of this node's indexes, and their reads of the listed keys. It relays both to
-/// other members, and keeps nothing between requests (docs/decisions/feed.md).
+/// other members, and keeps nothing between requests (docs/decisions/feeds-and-indexes.md).
 /// </summary>
 internal sealed class FeedActor : UntypedActor, IWithTimers
 {

@@ -10,7 +10,7 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Gossip;
 
-/// <summary>Measures the wall clocks of peers in the answers to gossip (docs/decisions/clocks.md), and tells operator and node.</summary>
+/// <summary>Measures the wall clocks of peers in the answers to gossip (docs/decisions/replication.md), and tells operator and node.</summary>
 /// <param name="root">Receives <see cref="ClockMeasured"/> when this node's own clock is found to have moved against the others'.</param>
 internal sealed class Clocks(NodeId self, ClockSettings settings, IScheduler scheduler, IActorRef root, ILoggingAdapter log)
 {

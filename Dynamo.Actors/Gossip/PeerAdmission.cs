@@ -8,7 +8,7 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Gossip;
 
-/// <summary>Decides whose gossip this node handles, and tells the other peers why not (docs/decisions/admission.md).</summary>
+/// <summary>Decides whose gossip this node handles, and tells the other peers why not (docs/decisions/membership.md).</summary>
 internal sealed class PeerAdmission(
     IGossipNode node, Admission admission, LevelVotes levels, NameChecks names, Refusals refusals, MismatchWatch mismatches,
     ClusterSearch search, OwnLifecycle life, bool isLone)

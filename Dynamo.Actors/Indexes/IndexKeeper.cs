@@ -16,7 +16,7 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Indexes;
 
 /// <summary>
-/// Runs this node's share of the declared indexes (docs/decisions/indexes.md). Their followers are ordinary clients of the
+/// Runs this node's share of the declared indexes (docs/decisions/feeds-and-indexes.md). Their followers are ordinary clients of the
 /// cluster. For indexes of both kinds, it also closes the fences of dead restores and deletes the entries of the cluster's
 /// former names. Without any of this work, the actor has no client and no timer.
 /// </summary>

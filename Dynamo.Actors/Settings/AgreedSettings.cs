@@ -6,7 +6,7 @@ using Dynamo.Core.Gossip;
 
 namespace Dynamo.Actors.Settings;
 
-/// <summary>The settings that a node compares with those of its peers (docs/decisions/admission.md).</summary>
+/// <summary>The settings that a node compares with those of its peers (docs/decisions/membership.md).</summary>
 internal static class AgreedSettings
 {
     internal const string FrameSize = "akka.remote.dot-netty.tcp.maximum-frame-size";

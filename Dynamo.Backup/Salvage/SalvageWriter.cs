@@ -17,7 +17,7 @@ internal sealed record SalvageReport(string Name, Manifest Backup, DumpSummary R
 /// Turns a <see cref="StoreDump"/> into a salvage: a backup of one store, which is restored only by name and is never
 /// pruned (docs/decisions/backups.md).
 /// </summary>
-/// <param name="conflicts">The cluster's default conflict mode, which no store saves.</param>
+/// <param name="conflicts">The cluster's default conflict mode, which an old store lacks.</param>
 internal sealed class SalvageWriter(
     IBackupTarget target, ConflictMode conflicts, IProgress<BackupProgress>? progress, CancellationToken cancellation)
 {

@@ -16,7 +16,7 @@ internal static class BenchCommand
     {
         var cluster = new ClusterOptions();
         var options = new BenchOptions();
-        var command = new Command("bench", "Measures throughput, latency and cost per operation. See docs/operate/benchmarking.md.");
+        var command = new Command("bench", "Measures throughput, latency and cost per operation. See docs/operate/sizing.md.");
         options.AddTo(command);
         var start = CommandLine.Number("--start", $"Run against a temporary local cluster of this many nodes, 1 to {LocalStart.MaxNodes}.");
         var engine = new Option<string?>("--engine") { Description = "With --start: rocksdb (default), sqlite or memory." };

@@ -19,7 +19,7 @@ public sealed class StopPermission
     public bool IsLeased { get; }
 }
 
-/// <summary>One attempt to get a node's stop lease from the running members (docs/decisions/stop-leases.md).</summary>
+/// <summary>One attempt to get a node's stop lease from the running members (docs/decisions/membership.md).</summary>
 internal sealed class StopLeaseVote(
     NodeQuestions nodes, ClusterState state, IReadOnlyList<NodeId> running, NodeId node, TimeSpan timeout,
     CancellationToken cancellation)

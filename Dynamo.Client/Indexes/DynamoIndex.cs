@@ -2,7 +2,7 @@ namespace Dynamo.Client.Indexes;
 
 /// <summary>
 /// A secondary index of a typed bucket; made by <see cref="DynamoIndexes"/>. A lookup never returns a value that does not
-/// match, and finds every match once the index has caught up. Thread-safe. See docs/use/function-indexes.md.
+/// match, and finds every match once the index has caught up. Thread-safe. See docs/use/indexes.md#indexes-by-a-c-function.
 /// </summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed class DynamoIndex<T>

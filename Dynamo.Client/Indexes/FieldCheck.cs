@@ -6,7 +6,7 @@ namespace Dynamo.Client.Indexes;
 
 /// <summary>
 /// Checks that some record has the field of each declared index of one bucket, and that no index sorts numbers as text
-/// (docs/decisions/indexes.md). It reads a bounded sample by ordinary requests, so its cost does not grow with the bucket.
+/// (docs/decisions/feeds-and-indexes.md). It reads a bounded sample by ordinary requests, so its cost does not grow with the bucket.
 /// </summary>
 internal sealed class FieldCheck(DynamoClient client, ClusterDirectory here, string bucket, CancellationToken stop)
 {

@@ -2,7 +2,7 @@ using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Indexes;
 
-/// <summary>The keys of one version of an index in one site. The layout is permanent (docs/internals/key-formats.md).</summary>
+/// <summary>The keys of one version of an index in one site. The layout is permanent (docs/internals/formats.md).</summary>
 internal sealed class IndexLayout(string site, string source, string name, string version)
 {
     private const int MaxSortBytes = FieldTerms.MaxSortBytes;

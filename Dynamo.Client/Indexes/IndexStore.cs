@@ -10,7 +10,7 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Client.Indexes;
 
-/// <summary>Reads and writes the entries of an index, by majorities of their primaries (docs/decisions/indexes.md).</summary>
+/// <summary>Reads and writes the entries of an index, by majorities of their primaries (docs/decisions/feeds-and-indexes.md).</summary>
 internal sealed class IndexStore
 {
     private const int MaxAttempts = 4;

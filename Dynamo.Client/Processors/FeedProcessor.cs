@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Dynamo.Client.Processors;
 
-/// <summary>Runs a handler over a feed under a lease (docs/decisions/feed.md#processors).</summary>
+/// <summary>Runs a handler over a feed under a lease (docs/decisions/feeds-and-indexes.md#processors).</summary>
 internal sealed class FeedProcessor<T>(
     DynamoBucket<T> source, string name, IFeedHandler<T> handler, FeedProcessorOptions options, ProcessorHealth health, ILogger log)
 {

@@ -20,7 +20,8 @@ public interface IFeedHandler<T>
 
     /// <summary>
     /// The processor is about to deliver every key, because it has no cursor or that has expired. It will not report the
-    /// keys that were deleted meanwhile, so discard what was built from earlier changes.
+    /// keys that were deleted meanwhile, so discard a view that mirrors the bucket. Keep a view that outlives its source,
+    /// such as the totals of values that expire (docs/learn/time-series.md).
     /// </summary>
     /// <inheritdoc cref="HandleAsync" path="/param[@name!='changes']"/>
     Task StartOverAsync(DynamoLease lease, CancellationToken cancellation);

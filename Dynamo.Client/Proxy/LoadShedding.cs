@@ -2,7 +2,7 @@ using Dynamo.Core.Calls;
 
 namespace Dynamo.Client.Proxy;
 
-/// <summary>Drops new calls and retries in proportion to recent overload (docs/decisions/flow-control.md).</summary>
+/// <summary>Drops new calls and retries in proportion to recent overload (docs/decisions/overload.md).</summary>
 internal sealed class LoadShedding(Random random)
 {
     private readonly Throttle _calls = new(), _retries = new();

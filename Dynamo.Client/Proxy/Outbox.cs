@@ -11,7 +11,7 @@ namespace Dynamo.Client.Proxy;
 /// </summary>
 internal sealed class Outbox
 {
-    // Max batches in flight per node. Fewer add latency; more save no messages (docs/decisions/flow-control.md).
+    // Max batches in flight per node. Fewer add latency; more save no messages (docs/decisions/overload.md).
     private const int Window = 4;
 
     // An idle node is preferred for this many batches. Then a key picks the node, which spreads coordination.

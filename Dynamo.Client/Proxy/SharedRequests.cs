@@ -16,7 +16,7 @@ internal static class SharedRequests
         {
             GetRequest or QueryRequest => true,
             PutRequest { IsDelete: false, Terms: null or { Condition: PutCondition.None, Operation: null } } put =>
-                // Stamps of one clock need no second round (docs/decisions/clocks.md).
+                // Stamps of one clock need no second round (docs/decisions/replication.md).
                 bucket.Conflicts == ConflictMode.Siblings && !Outbox.IsLarge(put),
             _ => false,
         };

@@ -11,7 +11,7 @@ namespace Dynamo.Client.Proxy;
 /// A client's connection to one site: its latest directory, and the queues between application threads and its proxy.
 /// Waking a thread costs more than a
 /// call, so a batch of responses wakes one worker, and the calls that its continuations submit wake the proxy once.
-/// Once a continuation has blocked, each completion is a work item of its own for a while (docs/decisions/flow-control.md).
+/// Once a continuation has blocked, each completion is a work item of its own for a while (docs/decisions/overload.md).
 /// </summary>
 /// <param name="outside">Runs application code, which may block.</param>
 /// <param name="inline">Runs continuations that are known not to block. Null: <paramref name="outside"/>.</param>

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Dynamo.Client.Schema;
 
-/// <summary>Declares the buckets that a program uses through its client. See docs/use/declared-buckets.md.</summary>
+/// <summary>Declares the buckets that a program uses through its client. See docs/use/aspnet.md.</summary>
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters.")]
 public static class DynamoSchema
 {

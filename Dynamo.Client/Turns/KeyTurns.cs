@@ -5,7 +5,7 @@ using Dynamo.Client.Timing;
 namespace Dynamo.Client.Turns;
 
 /// <summary>
-/// Runs the operations on one key in the order of their calls (docs/decisions/requests.md). Only an update may pass
+/// Runs the operations on one key in the order of their calls (docs/decisions/clients.md). Only an update may pass
 /// another update, to share a put. An operation that does not get its turn in time fails as overloaded. Thread-safe.
 /// </summary>
 internal sealed class KeyTurns(ClientClock clock)

@@ -3,7 +3,7 @@ namespace Dynamo.Client.Typed;
 public sealed partial class DynamoBucket<T>
 {
     /// <summary>A document with a ledger, whose <c>UpdateOnceAsync</c> changes both together and exactly once.</summary>
-    /// <remarks>It sends no request, and may be called for each operation. See docs/use/repeatable-updates.md.</remarks>
+    /// <remarks>It sends no request, and may be called for each operation. See docs/use/ledger.md.</remarks>
     /// <param name="key">The document's key. The bucket must be linearizable.</param>
     /// <param name="lines">
     /// An ordinary bucket. The lines are in the collection that the document's log names, or else in a new one that is

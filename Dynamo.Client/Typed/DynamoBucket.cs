@@ -155,7 +155,7 @@ public sealed partial class DynamoBucket<T>
 
     /// <summary>
     /// Reads a key, changes its value, and writes it if nobody else has written meanwhile; otherwise it reads and changes again. Concurrent updates of a key
-    /// come one after the other, and make no siblings while the nodes agree on who is up (docs/use/conditional-puts.md).
+    /// come one after the other, and make no siblings while the nodes agree on who is up (docs/use/compare-and-set.md).
     /// In a linearizable bucket, they never do.
     /// </summary>
     /// <remarks>

@@ -6,7 +6,7 @@ namespace Dynamo.Client.Typed;
 /// <summary>
 /// A document and its ledger, which change together and exactly once. Made by <see cref="DynamoBucket{T}.Ledger"/>.
 /// </summary>
-/// <remarks>An overwrite, a delete or a restore of either ends that promise. See docs/use/repeatable-updates.md.</remarks>
+/// <remarks>An overwrite, a delete or a restore of either ends that promise. See docs/use/ledger.md.</remarks>
 /// <typeparam name="T">The type of the document.</typeparam>
 /// <typeparam name="TLine">The type of the lines.</typeparam>
 public sealed class DynamoLedger<T, TLine>

@@ -5,7 +5,7 @@ namespace Dynamo.Client.Typed;
 /// <summary>The member of a document in which its <see cref="DynamoLedger{T, TLine}"/> keeps its latest operations.</summary>
 /// <remarks>
 /// Releases up to 0.15.0 also stored logs without a ledger, which the first call of a ledger converts. See
-/// docs/use/repeatable-updates.md.
+/// docs/use/ledger.md.
 /// </remarks>
 [JsonConverter(typeof(OperationLogJsonConverter))]
 public sealed class OperationLog

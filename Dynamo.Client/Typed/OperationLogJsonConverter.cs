@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Dynamo.Client.Typed;
 
-/// <summary>Reads and writes the two formats of an <see cref="OperationLog"/> (docs/use/repeatable-updates.md).</summary>
+/// <summary>Reads and writes the two formats of an <see cref="OperationLog"/> (docs/use/ledger.md).</summary>
 public sealed class OperationLogJsonConverter : JsonConverter<OperationLog>
 {
     // JsonSerializer.Deserialize would parse the ids twice, first to find their end.

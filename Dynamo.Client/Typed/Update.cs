@@ -8,7 +8,7 @@ internal sealed record Change<T>(T Value, ReadOnlyMemory<byte> Bytes);
 
 /// <summary>
 /// One caller's read, change and conditional put of a key. In a linearizable bucket, the updates that wait for a key
-/// share one <see cref="UpdateRound{T}"/> (docs/decisions/requests.md#updates-of-a-hot-key-combine).
+/// share one <see cref="UpdateRound{T}"/> (docs/decisions/linearizable.md#updates-of-a-hot-key-combine).
 /// </summary>
 internal abstract class Update<T>(DynamoBucket<T> bucket, string key)
 {

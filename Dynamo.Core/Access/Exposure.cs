@@ -11,7 +11,7 @@ internal enum HttpAudience
     Anyone,
 }
 
-/// <summary>Decides whether a stranger could use a node's endpoints (docs/reference/threat-model.md).</summary>
+/// <summary>Decides whether a stranger could use a node's endpoints (docs/operate/security.md).</summary>
 /// <param name="IsNetworkTrusted">The operator has opted out of authentication.</param>
 /// <param name="IsPortLocal">The node's port is bound to a loopback address.</param>
 /// <param name="WhyPortIsOpen">Null: the port demands a certificate of the cluster's own CAs.</param>

@@ -3,7 +3,7 @@ using Dynamo.Core.Membership;
 
 namespace Dynamo.Core.Access;
 
-/// <summary>An administrator's change of the grants (docs/decisions/grants.md).</summary>
+/// <summary>An administrator's change of the grants (docs/decisions/clients.md).</summary>
 /// <param name="Grants">Each replaces the credential's grant on the same target.</param>
 /// <param name="DeniesByDefault">Null leaves the default alone.</param>
 /// <param name="IsRestore">The change comes from a backup, and loses to every change by an administrator.</param>

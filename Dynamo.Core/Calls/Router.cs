@@ -151,7 +151,7 @@ internal sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     }
 
     /// <summary>
-    /// The replica for a request that any replica can coordinate (docs/decisions/flow-control.md). A message costs more than a request in it, so this is one that other requests are about to
+    /// The replica for a request that any replica can coordinate (docs/decisions/overload.md). A message costs more than a request in it, so this is one that other requests are about to
     /// go to. Otherwise a busy client begins a new message, if possible to a replica that is free.
     /// Null: the request goes to <see cref="Next(StorageKey, ImmutableArray{NodeId})"/>.
     /// </summary>

@@ -10,7 +10,7 @@ namespace Dynamo.Core.Commands;
 
 /// <summary>
 /// The rule by which every command that changes the cluster state ends: enough nodes have saved a state that contains the
-/// change, or something that has replaced it (docs/decisions/commands.md). The state only grows, so no test asks for equality.
+/// change, or something that has replaced it (docs/decisions/membership.md). The state only grows, so no test asks for equality.
 /// </summary>
 /// <param name="IsIn">Tests a node's saved state.</param>
 /// <param name="Needed">One saved copy suffices for most changes, because gossip brings it to the other nodes.</param>

@@ -2,7 +2,7 @@ using Dynamo.Core.Versioning;
 
 namespace Dynamo.Core.DataTypes;
 
-/// <summary>The delete of a whole data type (docs/decisions/data-types.md).</summary>
+/// <summary>The delete of a whole data type (docs/decisions/replication.md).</summary>
 internal static class DataRemoval
 {
     /// <summary>

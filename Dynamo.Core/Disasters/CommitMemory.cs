@@ -6,7 +6,7 @@ namespace Dynamo.Core.Disasters;
 
 /// <summary>
 /// The commit numbers that other nodes have reported for their stores. A store that opens with a lower number than a peer
-/// remembers for its id has been rolled back, for example to a snapshot of its machine (docs/decisions/refills.md).
+/// remembers for its id has been rolled back, for example to a snapshot of its machine (docs/decisions/identity.md).
 /// </summary>
 internal sealed class CommitMemory
 {

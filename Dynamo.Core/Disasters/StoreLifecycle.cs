@@ -10,8 +10,8 @@ using Dynamo.Core.Tombstones;
 namespace Dynamo.Core.Disasters;
 
 /// <summary>
-/// Decides whether a node's store is its first, a replacement, a copy, rolled back or old (docs/decisions/refills.md
-/// and disasters.md). A store can be several of these at once, so each has its own field.
+/// Decides whether a node's store is its first, a replacement, a copy, rolled back or old (docs/decisions/identity.md).
+/// A store can be several of these at once, so each has its own field.
 /// </summary>
 /// <param name="Saved">The cluster's state with which the store was opened. Empty for a store that waits for a cluster.</param>
 /// <param name="Answers">The store's latest answers to roll calls.</param>

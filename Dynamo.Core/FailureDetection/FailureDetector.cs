@@ -9,7 +9,7 @@ namespace Dynamo.Core.FailureDetection;
 internal readonly record struct RequestNote(NodeId Peer, bool IsAnswered, bool IsFailed);
 
 /// <summary>
-/// One node's failure detection (docs/decisions/failure-detection.md): probes a silent peer with the help of others, and spreads a suspicion if they
+/// One node's failure detection (docs/decisions/membership.md): probes a silent peer with the help of others, and spreads a suspicion if they
 /// find it silent too. Each event appends its effects to a list that the caller owns and empties; none of them changes the ring.
 /// </summary>
 internal sealed class FailureDetector

@@ -12,7 +12,7 @@ internal sealed record FeedReport(
 
 /// <summary>
 /// A consumer's progress through the members' indexes. Decides when it is caught up, how long its cursor lives, and
-/// whether enough members respond (docs/decisions/feed.md).
+/// whether enough members respond (docs/decisions/feeds-and-indexes.md).
 /// </summary>
 /// <param name="needsDeletes">False: the consumer goes on after its deadline, and may then miss deletes.</param>
 internal sealed class FeedProgress(FeedCursor cursor, bool needsDeletes = true)

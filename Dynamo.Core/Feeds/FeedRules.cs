@@ -9,7 +9,7 @@ using Dynamo.Core.Tombstones;
 
 namespace Dynamo.Core.Feeds;
 
-/// <summary>The feeds in a cluster's state (docs/decisions/feed.md).</summary>
+/// <summary>The feeds in a cluster's state (docs/decisions/feeds-and-indexes.md).</summary>
 internal static class FeedRules
 {
     public const int MaxFeeds = 100;

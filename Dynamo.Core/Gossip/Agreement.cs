@@ -11,7 +11,7 @@ internal readonly record struct AgreedSetting(string Key, string Value);
 /// <param name="IsRefused">Nodes that differ in it do not gossip. Otherwise an operator may be changing it, node by node.</param>
 internal sealed record SettingDifference(string Key, string Here, string There, bool IsRefused);
 
-/// <summary>Compares the settings of two nodes (docs/decisions/admission.md).</summary>
+/// <summary>Compares the settings of two nodes (docs/decisions/membership.md).</summary>
 internal static class Agreement
 {
     // With different ones, nodes drop or reap copies that the others still count on, or merge away writes that the others keep.

@@ -6,7 +6,7 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Gossip;
 
-/// <summary>Decides the feature level from the levels that peers announce (docs/decisions/compatibility.md).</summary>
+/// <summary>Decides the feature level from the levels that peers announce (docs/decisions/membership.md).</summary>
 /// <param name="isHeld">The operator keeps the level from rising.</param>
 internal sealed class LevelVotes(bool isHeld)
 {

@@ -68,7 +68,7 @@ internal abstract record LifeEvent
 }
 
 /// <summary>
-/// Decides when a node serves (docs/decisions/admission.md). Writes that a removed node takes are lost, so a node that
+/// Decides when a node serves (docs/decisions/membership.md). Writes that a removed node takes are lost, so a node that
 /// may have been removed waits until a member admits it, all asked members are starting too, or none responds.
 /// </summary>
 /// <param name="Asked">The members that may confirm this node's membership.</param>

@@ -7,7 +7,7 @@ namespace Dynamo.Core.Gossip;
 
 /// <summary>
 /// The peers whose configuration does not match this node's. Neither side knows which one is wrong, so a node stops
-/// serving only if a majority of its ring rejects it (docs/decisions/admission.md).
+/// serving only if a majority of its ring rejects it (docs/decisions/membership.md).
 /// </summary>
 internal sealed class Mismatches
 {

@@ -33,7 +33,7 @@ internal abstract record NameEffect
 }
 
 /// <summary>
-/// Keeps two live nodes from having one name (docs/decisions/admission.md). A member at another address than before is either in a new life,
+/// Keeps two live nodes from having one name (docs/decisions/membership.md). A member at another address than before is either in a new life,
 /// and its former one has ended, or a second node with the name. So nothing of it is accepted before the former address was pinged: only a node that does not
 /// answer has ended.
 /// </summary>

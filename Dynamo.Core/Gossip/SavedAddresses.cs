@@ -8,7 +8,7 @@ namespace Dynamo.Core.Gossip;
 /// <summary>
 /// A member's saved address may lead to another cluster: to the original of a copy, or to a stranger that has taken it over. While a
 /// member's address is in doubt, a node hides that address from its clients and its own actors, and shows the member as down
-/// (docs/decisions/admission.md).
+/// (docs/decisions/membership.md).
 /// </summary>
 /// <param name="isAdmitted">Whether the node has admitted the gossip from an address.</param>
 /// <param name="isOfOtherCluster">Whether a node of another cluster responds at an address.</param>

@@ -6,7 +6,7 @@ namespace Dynamo.Core.Identity;
 
 /// <summary>
 /// Finds the predecessor of a new store by the entries of other stores in its node's name. Incarnations can miss one,
-/// because the new store raises its own when it restarts or is suspected (docs/decisions/refills.md).
+/// because the new store raises its own when it restarts or is suspected (docs/decisions/identity.md).
 /// </summary>
 internal static class UndecidedStores
 {

@@ -7,7 +7,7 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Indexes;
 
-/// <summary>The bucket with the entries of all indexes of one site (docs/internals/key-formats.md).</summary>
+/// <summary>The bucket with the entries of all indexes of one site (docs/internals/formats.md).</summary>
 internal static partial class IndexBucket
 {
     public const string Prefix = "indexes.";

@@ -4,7 +4,7 @@ namespace Dynamo.Core.Indexes;
 
 /// <summary>
 /// The sort keys of the entries under <see cref="FieldTerms.UnreadableKey"/>. They tell which lookups could leave the
-/// record out, so that no other lookup reads it (docs/decisions/indexes.md#a-record-that-a-lookup-would-leave-out).
+/// record out, so that no other lookup reads it (docs/decisions/feeds-and-indexes.md#a-record-that-the-index-cannot-read).
 /// </summary>
 internal static class UnreadableSorts
 {

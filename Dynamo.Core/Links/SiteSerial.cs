@@ -5,7 +5,7 @@ using Dynamo.Core.Tombstones;
 namespace Dynamo.Core.Links;
 
 /// <summary>
-/// The number by which a linked site recognises this site's old stores (docs/decisions/roll-calls.md). A site that was
+/// The number by which a linked site recognises this site's old stores (docs/decisions/datacenters.md). A site that was
 /// rolled back whole can make roll calls alone, but raises this number only with the peer's confirmation.
 /// </summary>
 /// <param name="Number">0: the peer has never confirmed one.</param>

@@ -5,7 +5,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Membership;
 
 /// <summary>
-/// The move of a bucket's keys to their primaries under a new N (docs/decisions/ring-changes.md). Like a plan, it starts
+/// The move of a bucket's keys to their primaries under a new N (docs/decisions/membership.md). Like a plan, it starts
 /// when every member has acknowledged it, and ends by their reports.
 /// </summary>
 /// <param name="Generation">Raised by each further change of N, which discards the reports.</param>

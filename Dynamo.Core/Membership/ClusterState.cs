@@ -28,7 +28,7 @@ internal sealed record ClusterState(
     /// <summary>False for a node that has neither founded a cluster nor heard of one.</summary>
     public bool IsFounded => Header.FoundingId != 0 || !Ring.To.IsNone;
 
-    /// <summary>Every member reads the formats of this level (docs/decisions/compatibility.md).</summary>
+    /// <summary>Every member reads the formats of this level (docs/decisions/membership.md).</summary>
     public FeatureLevel Level => Header.Level ?? FeatureLevel.V050;
 
     internal BucketTable BucketTable { get; init; } = TableOf(Buckets);

@@ -5,7 +5,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Planning;
 
 /// <summary>
-/// Constrains a removal that is committed while another plan is in progress (docs/decisions/ring-changes.md). A partition
+/// Constrains a removal that is committed while another plan is in progress (docs/decisions/membership.md). A partition
 /// that has not moved in the planner's view may have moved in that of other nodes, which then use only its new owners.
 /// The removal keeps those owners, so that its joint quorums overlap with theirs.
 /// </summary>

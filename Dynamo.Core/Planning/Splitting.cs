@@ -5,7 +5,7 @@ namespace Dynamo.Core.Planning;
 
 /// <summary>
 /// Stages a doubling of the partition count. Both halves of a partition keep its owners, so no record moves
-/// (docs/decisions/ring-changes.md). The header's mark is an <see cref="EpochCount"/> that is odd while a split is staged.
+/// (docs/decisions/membership.md). The header's mark is an <see cref="EpochCount"/> that is odd while a split is staged.
 /// </summary>
 internal static class Splitting
 {

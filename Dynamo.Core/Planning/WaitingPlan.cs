@@ -8,7 +8,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.Planning;
 
 /// <summary>
-/// An order to commit the staged changes once every member has heard of it (docs/decisions/ring-changes.md). It is no part
+/// An order to commit the staged changes once every member has heard of it (docs/decisions/membership.md). It is no part
 /// of the ring, so it changes no quorum and holds up no other job. Any other staged change or plan drops it.
 /// </summary>
 /// <param name="Number">Rises with each order.</param>

@@ -19,7 +19,7 @@ internal sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHas
 
     /// <summary>
     /// Requests ask their other replicas in the order of the names, or in reverse. The order is the same for all keys, so that the answers which requests of one moment wait for
-    /// come from few nodes, in few messages (docs/decisions/flow-control.md).
+    /// come from few nodes, in few messages (docs/decisions/overload.md).
     /// </summary>
     public bool IsReversed { get; init; }
 

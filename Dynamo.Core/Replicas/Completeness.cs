@@ -7,7 +7,7 @@ using Dynamo.Core.Storage;
 namespace Dynamo.Core.Replicas;
 
 /// <summary>
-/// Says whether a node's copies are complete, and what completes them (docs/decisions/refills.md). Replicas, fills,
+/// Says whether a node's copies are complete, and what completes them (docs/decisions/identity.md). Replicas, fills,
 /// status, backups and links ask here, and do not interpret gaps themselves.
 /// </summary>
 internal sealed class Completeness(ClusterView view, BucketOptions defaults, StoreGaps gaps)

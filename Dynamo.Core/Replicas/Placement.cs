@@ -9,7 +9,7 @@ namespace Dynamo.Core.Replicas;
 
 /// <summary>
 /// Says which nodes hold a key or a partition, under each bucket's N and any change in progress
-/// (docs/decisions/placement.md). Requests and background jobs ask here, and do not read the ring's tables.
+/// (docs/decisions/membership.md). Requests and background jobs ask here, and do not read the ring's tables.
 /// </summary>
 /// <param name="fallback">The options of a bucket that has none of its own.</param>
 internal sealed class Placement(ClusterView view, BucketOptions fallback)

@@ -5,7 +5,7 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Replicas;
 
 /// <summary>
-/// The record that more stores were replaced or removed at once than a write survives (docs/decisions/disasters.md). Acknowledged
+/// The record that more stores were replaced or removed at once than a write survives (docs/decisions/identity.md). Acknowledged
 /// writes may then be only on detached disks or among set-aside records. It stands until an operator accepts it.
 /// </summary>
 internal static class PossibleLoss

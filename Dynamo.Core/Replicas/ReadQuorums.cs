@@ -4,7 +4,7 @@ using Dynamo.Core.Quorum;
 
 namespace Dynamo.Core.Replicas;
 
-/// <summary>The one rule for which replicas suffice to read a bucket (docs/decisions/buckets.md).</summary>
+/// <summary>The one rule for which replicas suffice to read a bucket (docs/decisions/membership.md).</summary>
 internal static class ReadQuorums
 {
     /// <summary>

@@ -5,7 +5,7 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Replicas;
 
-/// <summary>One member's promise to let no node but <paramref name="Node"/> stop (docs/decisions/stop-leases.md).</summary>
+/// <summary>One member's promise to let no node but <paramref name="Node"/> stop (docs/decisions/membership.md).</summary>
 /// <param name="Attempt">Random, so that a caller releases only its own grants.</param>
 /// <param name="Run">Identifies the node's process that is to stop; 0: the node did not respond.</param>
 /// <param name="DurationMs">In a request, 0 releases the grant.</param>

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Dynamo.Core.Requests;
 
-/// <summary>Divides a concurrency limit among the parties that have requests in flight (docs/decisions/flow-control.md).</summary>
+/// <summary>Divides a concurrency limit among the parties that have requests in flight (docs/decisions/overload.md).</summary>
 internal sealed class FairShares<TParty>
     where TParty : notnull
 {

@@ -2,7 +2,7 @@ namespace Dynamo.Core.Requests;
 
 /// <summary>
 /// Puts with large values take turns while other clients have small requests: each takes a node as long as hundreds of those, which would all wait for it. A few
-/// begin together, and a rest follows (docs/decisions/flow-control.md).
+/// begin together, and a rest follows (docs/decisions/overload.md).
 /// </summary>
 /// <remarks>All times are from one monotonic clock.</remarks>
 /// <param name="bytesAtOnce">Values of so many bytes, but at least one, are stored at a time.</param>

@@ -5,7 +5,7 @@ using Dynamo.Core.Versioning;
 namespace Dynamo.Core.Requests;
 
 /// <summary>
-/// The stamps of one put in a last-write-wins bucket (docs/decisions/clocks.md). If a participant keeps a write with a
+/// The stamps of one put in a last-write-wins bucket (docs/decisions/replication.md). If a participant keeps a write with a
 /// later stamp, the put is stamped above that write, and its quorum starts over.
 /// </summary>
 internal sealed class Restamping

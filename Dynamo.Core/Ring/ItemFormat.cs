@@ -1,7 +1,7 @@
 namespace Dynamo.Core.Ring;
 
 /// <summary>
-/// The encoding of a key with a sort key, which is permanent (docs/decisions/ranges.md): the flag plus the length of the
+/// The encoding of a key with a sort key, which is permanent (docs/decisions/storage.md): the flag plus the length of the
 /// bucket's name, the name, the key with each 00 as 00 FF, the terminator 00 01, and the sort key.
 /// </summary>
 internal static class ItemFormat

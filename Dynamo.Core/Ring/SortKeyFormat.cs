@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 namespace Dynamo.Core.Ring;
 
 /// <summary>
-/// The order-preserving encodings of numbers, times and tuples. They are permanent (docs/internals/key-formats.md).
+/// The order-preserving encodings of numbers, times and tuples. They are permanent (docs/internals/formats.md).
 /// </summary>
 internal static partial class SortKeyFormat
 {

@@ -28,7 +28,7 @@ internal readonly record struct FeedRow(StorageKey Key, ulong State)
 /// <param name="IsEnd">No row followed <paramref name="To"/> when the page was read.</param>
 internal sealed record FeedRows(ImmutableArray<FeedRow> Rows, FeedPosition To, bool IsEnd);
 
-/// <summary>The indexes behind the change feeds (docs/decisions/feed.md). Any thread may call.</summary>
+/// <summary>The indexes behind the change feeds (docs/decisions/feeds-and-indexes.md). Any thread may call.</summary>
 internal interface IFeedIndexes
 {
     /// <summary>By bucket, as of the last commit. Cheap.</summary>

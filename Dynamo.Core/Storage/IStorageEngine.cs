@@ -157,7 +157,7 @@ internal interface IStorageEngine : IDisposable
     /// <summary>Applies all mutations in order; completes when they are as durable as the engine makes them. They fail as one.</summary>
     /// <param name="named">
     /// Told the results before they are durable, if that takes the engine time: others may then know the new dots, so even a store that fails or crashes before its
-    /// commit never mints them again (docs/decisions/versions.md). It must not block.
+    /// commit never mints them again (docs/decisions/replication.md). It must not block.
     /// </param>
     Task<ImmutableArray<Applied>> WriteAsync(ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null);
 

@@ -171,7 +171,7 @@ internal sealed record MergeIn(RecordKey Key, VersionSet Set, ConflictMode Confl
 
 /// <summary>
 /// Coordinates a client's write: mints its dot and its stamp, which is later than every write that the store holds of the key
-/// (docs/decisions/clocks.md). No dot means that nothing was stored: the siblings would have been too large together.
+/// (docs/decisions/replication.md). No dot means that nothing was stored: the siblings would have been too large together.
 /// </summary>
 /// <param name="MaxBytes">
 /// The limit of <see cref="VersionSet.Bytes"/>. A lone sibling is always stored, and a record that is larger already (merges have no limit) may shrink.

@@ -7,7 +7,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.Tombstones;
 
 /// <summary>
-/// The roll calls in a cluster's state (docs/decisions/roll-calls.md). A call is a number that each member saves and
+/// The roll calls in a cluster's state (docs/decisions/replication.md). A call is a number that each member saves and
 /// answers in its own time. A store that has missed calls which were answered in its name is old.
 /// </summary>
 internal sealed class RollCalls(ClusterState state)

@@ -5,7 +5,7 @@ namespace Dynamo.Core.Tombstones;
 
 /// <summary>
 /// Part of a member's answer to a roll call: it holds no hint or stray copy outside some partitions, so the reaper need
-/// not ask it about the others (docs/decisions/roll-calls.md).
+/// not ask it about the others (docs/decisions/replication.md).
 /// </summary>
 /// <param name="Layout">The <c>Placement.SettledId</c> under which it has answered the latest calls.</param>
 /// <param name="Held">The partitions in which the member holds records for other nodes.</param>

@@ -10,7 +10,7 @@ internal readonly record struct StoreId(ulong Value) : IComparable<StoreId>
 
 /// <summary>
 /// One store's unbroken custody of one key. <paramref name="Start"/> comes from the store's sequence, which only grows, so a store
-/// that dropped a key and meets it again starts a new tenure and can never reuse a dot (docs/decisions/versions.md).
+/// that dropped a key and meets it again starts a new tenure and can never reuse a dot (docs/decisions/replication.md).
 /// </summary>
 internal readonly record struct Tenure(StoreId Store, long Start) : IComparable<Tenure>
 {

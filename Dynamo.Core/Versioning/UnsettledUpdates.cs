@@ -5,7 +5,7 @@ namespace Dynamo.Core.Versioning;
 
 /// <summary>
 /// The log entries that a context carries, because a later read may miss every replica that has them. A delete with the
-/// context logs them, so its tombstone recognises late twins (docs/decisions/data-types.md).
+/// context logs them, so its tombstone recognises late twins (docs/decisions/replication.md).
 /// </summary>
 /// <remarks>Each is encoded as a vector entry of count 0, which every release ignores.</remarks>
 internal static class UnsettledUpdates

@@ -5,7 +5,7 @@ namespace Dynamo.Core.Versioning;
 
 /// <summary>
 /// The write ids of the recent updates of a key's data type. A resent update may get a dot at two coordinators; such
-/// dots are <i>twins</i>, and a removal that has seen one removes both (docs/decisions/data-types.md). The log outlives
+/// dots are <i>twins</i>, and a removal that has seen one removes both (docs/decisions/replication.md). The log outlives
 /// a delete of the key, merges with its version set, and is part of no digest.
 /// </summary>
 internal sealed class UpdateLog

@@ -77,7 +77,7 @@ internal sealed record TakerDocument(string Node, string As, bool Synced)
     public static TakerDocument Of(WriteReceipt took) => new(took.Node.Name, took.FallbackFor is { } primary ? $"fallback for {primary}" : "primary", took.IsSynced);
 }
 
-/// <param name="First">True when the checking node believes itself the key's first replica that is up: docs/use/conditional-puts.md.</param>
+/// <param name="First">True when the checking node believes itself the key's first replica that is up: docs/use/compare-and-set.md.</param>
 /// <param name="Answered">How many replicas had said what the key holds.</param>
 internal sealed record ConditionDocument(string CheckedBy, bool First, int Answered);
 

@@ -4,7 +4,7 @@ using Dynamo.Client;
 
 namespace Dynamo.Persistence.Format;
 
-/// <summary>The keys of a journal's bucket. They are permanent: see docs/internals/persistence-format.md.</summary>
+/// <summary>The keys of a journal's bucket. They are permanent: see docs/internals/formats.md.</summary>
 internal sealed record Layout(string Bucket)
 {
     public const long SegmentLength = 100_000;

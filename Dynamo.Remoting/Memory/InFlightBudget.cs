@@ -5,7 +5,7 @@ namespace Dynamo.Remoting;
 
 /// <summary>
 /// The bytes that a node holds for clients' requests and responses, over HTTP and Akka.Remote together
-/// (docs/decisions/flow-control.md). Thread-safe.
+/// (docs/decisions/overload.md). Thread-safe.
 /// </summary>
 /// <remarks>
 /// Large leases that run get half of the limit, and leases that wait hold at most a quarter. So waiters never need each

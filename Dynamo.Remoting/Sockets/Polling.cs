@@ -1,7 +1,7 @@
 namespace Dynamo.Remoting;
 
 /// <summary>
-/// Decides whether a thread asks its sockets again and again before it sleeps (docs/decisions/transport.md). To wake a processor that sleeps takes longer than a request does, above all in
+/// Decides whether a thread asks its sockets again and again before it sleeps (docs/decisions/akka.md). To wake a processor that sleeps takes longer than a request does, above all in
 /// a virtual machine. So a thread polls while messages follow each other closely, and while no other program wants its processor.
 /// </summary>
 internal sealed class Polling

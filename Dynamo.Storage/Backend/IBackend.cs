@@ -2,7 +2,7 @@ using Dynamo.Core.Storage;
 
 namespace Dynamo.Storage.Backend;
 
-/// <summary>The key spaces of a store (docs/internals/storage-format.md). The names are part of the format.</summary>
+/// <summary>The key spaces of a store (docs/internals/formats.md). The names are part of the format.</summary>
 internal enum Table : byte
 {
     Meta,

@@ -10,7 +10,7 @@ using Dynamo.Storage.Store;
 namespace Dynamo.Storage.Legacy;
 
 /// <summary>
-/// Reads the SQLite stores of formats 2 to 4 (docs/internals/storage-format.md). Format 3 added a checksum to each value.
+/// Reads the SQLite stores of formats 2 to 4 (docs/internals/formats.md). Format 3 added a checksum to each value.
 /// Format 4 added the log table `recent`, whose last entry for a key overrides the other tables.
 /// </summary>
 internal sealed class LegacyStore(Connection connection, int format) : IStoreSource

@@ -6,7 +6,7 @@ using Dynamo.Storage.Backend;
 
 namespace Dynamo.Storage.Store;
 
-/// <summary>The keys of all tables (docs/internals/storage-format.md). Numbers are big-endian, so that they sort.</summary>
+/// <summary>The keys of all tables (docs/internals/formats.md). Numbers are big-endian, so that they sort.</summary>
 internal static class RowKeys
 {
     /// <summary>The name index cuts the ring into 4,096 slices, and sorts each slice by bucket and key.</summary>

@@ -15,7 +15,7 @@ internal static class ReferencePage
         Generated from the commands' `--help` ([how](../../CONTRIBUTING.md#documentation)). For `dynamo-host`, see
         [operations](../operate/deployment.md#starting-a-cluster).
 
-        With `--json`, a failed request's line on standard error is an object with its [code](../use/client.md#errors).
+        With `--json`, a failed request's line on standard error is an object with its [code](errors.md).
 
         | Exit status | Meaning |
         |---|---|

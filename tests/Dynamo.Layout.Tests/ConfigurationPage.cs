@@ -11,7 +11,7 @@ internal static class ConfigurationPage
         This page has every setting for which AkkaDynamo has a default. It is generated from
         [reference.conf](../../hocon/reference.conf), [wire.conf](../../hocon/wire.conf) and
         [client.conf](../../hocon/client.conf). All other settings under `akka` have Akka.NET's defaults, such as those that
-        [turn TLS on](../operate/security.md#certificates). Leave the settings that name a class as they are.
+        [turn TLS on](../operate/security.md#turning-it-on). Leave the settings that name a class as they are.
 
         Override a setting in the node's own file ([example](../../hocon/node.conf)). Unknown keys under `dynamo` are rejected.
         `dynamo-host --config FILE --check` validates a file without starting the node, and warns of lines that

@@ -33,7 +33,7 @@ internal static class SalvageCommand
     {
         if (dataDir.Length == 0) throw new UsageException("DATA-DIR is an empty string: name a folder");
         var mode = ConflictWords.ModeOf(conflicts) ?? throw new UsageException(
-            "a store does not save its cluster's default conflict mode: pass --conflicts siblings, or --conflicts "
+            "a salvage needs the cluster's default conflict mode: pass --conflicts siblings, or --conflicts "
             + "last-write-wins if node.conf sets dynamo.bucket.conflicts to that");
         using var files = BackupTargets.Open(target);
         if (files is FolderTarget && IsInside(target, dataDir))

@@ -1,4 +1,4 @@
-// The numbers and tuples of sort keys (docs/internals/key-formats.md#sort-keys). Times are readable as they are.
+// The numbers and tuples of sort keys (docs/internals/formats.md#sort-keys). Times are readable as they are.
 // Numbers are converted by their digits, because a Number would round.
 
 const [MaxZeros, MaxExponent] = [30, 499];

@@ -5,7 +5,7 @@ using Dynamo.Bench.Product;
 
 namespace Dynamo.Bench.Tail;
 
-/// <summary>`tail`: latency and failed requests at a fixed rate, while one node is disturbed (docs/reference/tail-latency.md).</summary>
+/// <summary>`tail`: latency and failed requests at a fixed rate, while one node is disturbed (docs/reference/performance.md).</summary>
 internal static class TailCommand
 {
     private static readonly string[] Systems = ["dynamo", "etcd"];

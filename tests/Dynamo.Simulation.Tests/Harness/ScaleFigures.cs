@@ -6,7 +6,7 @@ using Dynamo.Simulation.Tests.World;
 
 namespace Dynamo.Simulation.Tests.Harness;
 
-/// <summary>For docs/internals/measurements.md: counts the messages and payload bytes that the real actors exchange, by cluster size.</summary>
+/// <summary>For bench/README.md: counts the messages and payload bytes that the real actors exchange, by cluster size.</summary>
 internal sealed class ScaleFigures
 {
     public const string Word = "scale";
