@@ -191,10 +191,12 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     {
         if (Directory is not { State.Ring.Serving.IsNone: false } directory) return null;
         var bucket = request.BucketName;
-        var count = request.AwaitedReplicas(directory.State.OptionsOf(bucket, directory.Defaults), directory.IsMoving(bucket));
+        // The request may need each of the former primaries, which the client does not know.
+        if (directory.IsMoving(bucket)) return $"the former primaries of {bucket}";
+        var count = request.AwaitedReplicas(directory.State.OptionsOf(bucket, directory.Defaults));
         if (count <= 0) return null;
-        var replicas = Placement.For(directory.State, request.Key, count).Primaries.ToArray();
-        return string.Join(',', replicas.Order());
+        var replicas = Placement.For(directory.State, request.Key, count).Primaries;
+        return replicas is [var only] ? only.Name : string.Join(',', replicas.ToArray().Order());
     }
 
     /// <summary>A node that does not know a bucket as linearizable would serve a stale read of it.</summary>
@@ -289,6 +291,7 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     private DirectoryRequest Question()
     {
         if (_home.Home is null || _home.HasRival) return new(DirectoryRequest.Choosing);
-        return new(Directory!.StateHash) { WantsMoves = Directory.State.Level >= FeatureLevel.V0160 };
+        // If no member responds, nodes of 0.15.0 may have taken their addresses, and those would reject the flag.
+        return new(Directory!.StateHash) { WantsMoves = Directory.State.Level >= FeatureLevel.V0160 && !Router.IsAlone };
     }
 }

@@ -53,10 +53,8 @@ internal abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides 
     }
 
     /// <summary>How many of the key's first replicas can each hold the request up for its whole timeout.</summary>
-    /// <param name="bucket">The options of its bucket.</param>
-    /// <param name="isMoving">The bucket's N is changing, so the request may need each of the former primaries.</param>
     /// <returns>0: the request can go around any one replica.</returns>
-    internal int AwaitedReplicas(BucketOptions bucket, bool isMoving)
+    internal int AwaitedReplicas(BucketOptions bucket)
     {
         var quorum = Quorum.UncheckedOver(bucket.Quorum);
         var needed = this switch
@@ -66,7 +64,7 @@ internal abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides 
             PutRequest => quorum.NodesPerWrite,
             _ => quorum.NodesPerRead,
         };
-        if (isMoving || needed >= quorum.N) return quorum.N;
+        if (needed >= quorum.N) return quorum.N;
         // Only the first replica decides a condition.
         return this is PutRequest { Terms.Condition: not PutCondition.None } ? 1 : 0;
     }

@@ -33,11 +33,8 @@ public sealed class SlowReplicaTests
             ("conditional put", put with { Terms = new(PutCondition.IfAbsent) }),
         ];
 
-        var awaited = requests.Select(
-            named => $"{named.Name} {named.Request.AwaitedReplicas(BucketOptions.Default, isMoving: false)}");
+        var awaited = requests.Select(named => $"{named.Name} {named.Request.AwaitedReplicas(BucketOptions.Default)}");
 
         Assert.Equal(expected, string.Join(", ", awaited));
-        Assert.All(requests, named => Assert.Equal(
-            quorum.N ?? BucketOptions.Default.Quorum.N, named.Request.AwaitedReplicas(BucketOptions.Default, isMoving: true)));
     }
 }

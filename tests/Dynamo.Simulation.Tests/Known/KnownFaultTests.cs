@@ -66,6 +66,7 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         CrowdingCourses.ReadInNodeBesidePausedFormerPrimary,
         () => CrowdingCourses.PutIfAbsentBesidePausedFirstReplica(quietOnesAreConditional: false),
         () => CrowdingCourses.PutIfAbsentBesidePausedFirstReplica(quietOnesAreConditional: true),
+        CrowdingCourses.WriteAllPrimariesBesidePausedNode,
     ];
 
     /// <summary>Such scripts that take more than ten seconds.</summary>

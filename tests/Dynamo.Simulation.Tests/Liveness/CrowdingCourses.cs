@@ -30,20 +30,33 @@ internal static class CrowdingCourses
         using var run = new ScriptedRun(Scenario.Usual, LateReplicaCourses.SlowDetection);
         var client = run.Cluster.Client("shared", resendsPuts: false);
         var hot = new DynamoKey("hot", "busy");
-        var paused = FirstReplicaOf(hot);
+        var paused = run.Cluster.PrimariesOf(DynamoClient.Stored(hot))[0];
         var quiet = quietOnesAreConditional ? new Request(PutAtHealthyNodeAsync) : GetsOf(client);
         var violations = CrowdedOut(run, paused.Process.Pause, quiet, async _ =>
             (await client.TryPutIfAbsentAsync(hot, new byte[1])).Error as DynamoUnavailableException);
         return run.Summary([.. violations]);
 
-        SimNode FirstReplicaOf(DynamoKey key) => run.Cluster.PrimariesOf(DynamoClient.Stored(key))[0];
-
         async Task<DynamoException?> PutAtHealthyNodeAsync(string stem)
         {
-            var healthy = Enumerable.Range(0, 100).Select(i => new DynamoKey($"{stem}-{i}", "busy"))
-                .First(key => FirstReplicaOf(key) != paused);
-            return (await client.TryPutIfAbsentAsync(healthy, new byte[1])).Error;
+            var key = KeyWhose(run, stem, primaries => primaries[0] != paused);
+            return (await client.TryPutIfAbsentAsync(key, new byte[1])).Error;
         }
+    }
+
+    /// <summary>Every put needs all of its primaries. Of five nodes, one is paused, and the quiet puts avoid it.</summary>
+    public static SimulationRun WriteAllPrimariesBesidePausedNode()
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 5, Overrides: "dynamo.gossip.acceptable-pause = 10s\n"));
+        var client = run.Cluster.Client("shared", resendsPuts: false);
+        var paused = run.Nodes[0];
+        var violations = CrowdedOut(run, paused.Process.Pause, Puts(needPausedNode: false), Puts(needPausedNode: true));
+        return run.Summary([.. violations]);
+
+        Request Puts(bool needPausedNode) => async stem =>
+        {
+            var key = KeyWhose(run, stem, primaries => primaries.Contains(paused) == needPausedNode);
+            return (await client.TryPutAsync(key, new byte[1], DynamoContext.None, new RequestSettings(W: 3, PW: 3))).Error;
+        };
     }
 
     /// <summary>N has risen from 2 to 3 and W was 1, so a get of that bucket needs both former primaries.</summary>
@@ -70,6 +83,10 @@ internal static class CrowdingCourses
 
     private static DynamoClient ClientOf(SimNode node) => DynamoClient.In(
         node.Process.System!, new() { Contacts = [node.Address], IsNodeOwned = true }, node.Process.World.Stream("own client"));
+
+    private static DynamoKey KeyWhose(ScriptedRun run, string stem, Func<SimNode[], bool> primariesFit) =>
+        Enumerable.Range(0, 1000).Select(i => new DynamoKey($"{stem}-{i}", "busy"))
+            .First(key => primariesFit(run.Cluster.PrimariesOf(DynamoClient.Stored(key))));
 
     private static Request GetsOf(DynamoClient client) => async key => (await client.TryGetAsync(new(key, "quiet"))).Error;
 
