@@ -66,7 +66,7 @@ public sealed partial class DynamoClient
             {
                 var (left, size) = (max - keys.Count, RequestSize(max - keys.Count, dead));
                 var reply = await requests.ReadAsync(place.Value, size).ConfigureAwait(false);
-                keys.AddRange(reply.Keys.Take(left).Select(DynamoKey.Of));
+                keys.AddRange(reply.Keys.Take(left).Select(key => DynamoKey.OfEncoded(bucket, key.Encoded)));
                 if (reply.Next?.After is not null) dead += Math.Max(0, size - reply.Keys.Length);
                 place = reply.Keys.Length > left ? place.Value with { After = reply.Keys[left - 1] } : reply.Next;
                 mayBeStale |= reply.MayBeStale;

@@ -83,8 +83,10 @@ public sealed partial class DynamoClient
             mayBeStale |= reply.MayBeStale;
             servedBy = reply.ServedBy;
             var gets = new Task<DynamoResult<GetResult>>?[reply.Items.Length];
-            foreach (var (index, (sortKey, agreed)) in reply.Items.Index())
+            items.EnsureCapacity(items.Count + reply.Items.Length);
+            for (var index = 0; index < gets.Length; index++)
             {
+                var (sortKey, agreed) = reply.Items[index];
                 if (agreed is null && gets[index] is null) StartGets(reply, gets, index);
                 var got = agreed is not null ? ResultForm.Get.Of(agreed)
                     : OrThrow(await gets[index]!.ConfigureAwait(false));
@@ -93,15 +95,18 @@ public sealed partial class DynamoClient
                 else dead++;
                 isTorn |= !got.IsFound && agreed is null;
                 bytes += ResultSize.Of(got);
-                if (index < gets.Length - 1 && IsFull()) return PageTo(sortKey);
+                if (index < gets.Length - 1 && (IsFull() || (agreed is null && IsLate()))) return PageTo(sortKey);
             }
-            if (reply.ScannedTo.IsEmpty || IsFull()) return PageTo(reply.ScannedTo);
+            if (reply.ScannedTo.IsEmpty || IsFull() || IsLate()) return PageTo(reply.ScannedTo);
             range = range.Past(reply.ScannedTo.Span);
         }
 
-        bool IsFull() => items.Count == max || bytes >= MaxPageBytes || (Now - began >= PageTime);
+        bool IsFull() => items.Count == max || bytes >= MaxPageBytes;
 
-        DynamoKey KeyOf(ReadOnlyMemory<byte> sortKey) => query.Collection with { Sort = new DynamoSortKey(sortKey) };
+        bool IsLate() => Now - began >= PageTime;
+
+        DynamoKey KeyOf(ReadOnlyMemory<byte> sortKey) =>
+            DynamoKey.OfEncoded(query.Collection.Bucket, [.. least.Collection, .. sortKey.Span]);
 
         QueryPage PageTo(ReadOnlyMemory<byte> last) =>
             new(items, last.IsEmpty ? null : QueryToken.Of(least, query.Descending, last.Span))

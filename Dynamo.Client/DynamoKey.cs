@@ -45,6 +45,8 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
     public DynamoKey(string text, string bucket)
         : this(LengthOf(text), bucket) => Strict.GetBytes(text, _encoded.AsSpan(^Bytes.Length));
 
+    private DynamoKey(string bucket, byte[] encoded) => (Bucket, _encoded, _isValid) = (bucket, encoded, true);
+
     private DynamoKey(int length, string bucket)
     {
         // The JSON of a default key has a null bucket.
@@ -75,6 +77,9 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
         }
     }
 
+    // The default key equals an empty one.
+    private ReadOnlySpan<byte> Encoded => _encoded ?? "\0"u8;
+
     private bool IsItem => _encoded is [>= ItemFormat.Flag, ..];
 
     /// <summary>The key's name space, with its own options.</summary>
@@ -85,15 +90,14 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
 
     /// <inheritdoc/>
     public bool Equals(DynamoKey other) =>
-        Bucket == other.Bucket && Bytes.Span.SequenceEqual(other.Bytes.Span) && Sort == other.Sort;
+        Bucket == other.Bucket && Encoded.SequenceEqual(other.Encoded);
 
     /// <inheritdoc/>
     public override int GetHashCode()
     {
         var hash = default(HashCode);
         hash.Add(Bucket);
-        hash.AddBytes(Bytes.Span);
-        hash.Add(Sort);
+        hash.AddBytes(Encoded);
         return hash.ToHashCode();
     }
 
@@ -107,10 +111,10 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
             ? throw DynamoBadRequestException.Of(new("the sort key is empty: it must have at least 1 byte", "sort"))
         : throw new DynamoBadRequestException(Bytes.IsEmpty ? "the key is empty: it must have at least 1 byte" : StorageKey.WhyNotBucket(Bucket)!);
 
-    internal static DynamoKey Of(StorageKey key) => new(key.Key.ToArray(), key.Bucket)
-    {
-        Sort = key.IsItem ? new DynamoSortKey(key.SortKey.ToArray()) : default(DynamoSortKey?),
-    };
+    internal static DynamoKey Of(StorageKey key) => new(key.Bucket, key.Encoded);
+
+    /// <summary>A key from the bytes under which the nodes store it, which nobody changes afterwards.</summary>
+    internal static DynamoKey OfEncoded(string bucket, byte[] encoded) => new(bucket, encoded);
 
     internal static byte[] Utf8Of(string text, string subject)
     {

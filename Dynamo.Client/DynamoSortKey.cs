@@ -53,7 +53,7 @@ public readonly record struct DynamoSortKey
 
     /// <summary>A tuple, which sorts by its first part, then by its second, and so on.</summary>
     public static DynamoSortKey FromParts(params IEnumerable<DynamoSortKey> parts) =>
-        new(SortKeyFormat.Join(parts.Select(part => part.Bytes)));
+        new(SortKeyFormat.Join([.. parts.Select(part => part.Bytes)]));
 
     /// <summary>The prefix of all longer tuples that begin with these parts.</summary>
     public static DynamoSortKey PrefixOfParts(params IEnumerable<DynamoSortKey> parts) => FromParts(parts.Append(default));
@@ -61,7 +61,8 @@ public readonly record struct DynamoSortKey
     /// <summary>The reverse of <see cref="FromParts"/>.</summary>
     /// <exception cref="FormatException">The key is no tuple.</exception>
     public IReadOnlyList<DynamoSortKey> ToParts() =>
-        [.. SortKeyFormat.Split(Bytes.Span).Select(part => new DynamoSortKey(part))];
+        SortKeyFormat.TrySplit(Bytes.Span)?.ConvertAll(part => new DynamoSortKey(part))
+        ?? throw new FormatException("the sort key has a malformed escape");
 
     /// <summary>The reverse of <see cref="FromNumber"/>. It rounds to the 28 digits and places of a decimal.</summary>
     /// <exception cref="FormatException">The key is no number.</exception>

@@ -73,7 +73,7 @@ internal sealed class ClientMemory(InFlightBudget budget, ClientAccounts account
     {
         Holding? held = null;
         if (_inFlight.Count > 0) _inFlight.Remove(call, out held);
-        if (reply is GetReply or QueryReply && (held is not null || bytes > LargeBytes)
+        if (reply is GetReply or QueryReply or GetPageReply or EncodedReply && (held is not null || bytes > LargeBytes)
             && ClientBacklog.Of(call.Client) is { } backlog)
         {
             held ??= new Holding(budget.Open(), LaneOf(call.Client));

@@ -108,7 +108,8 @@ internal sealed class CoordinatorActor : UntypedActor, IWithTimers
                 case ListRequest list:
                     _context.Delegate(call, Listing.StartAsync(_context, list), reply => reply!, mayDefer: true);
                     break;
-                case QueryRequest: Query.Start(_context, call); break;
+                case QueryRequest: ProvenQuery.Start(_context, call); break;
+                case GetPageRequest: GetPage.Start(_context, call); break;
                 default: QuorumGet.Start(_context, call); break;
             }
         }
@@ -129,6 +130,7 @@ internal sealed class CoordinatorActor : UntypedActor, IWithTimers
         _linearizable.Resume();
         QuorumGet.AskOverdueSpares(_context);
         _context.QueuedPuts.RelayLate();
+        _context.Pages.Flush();
         // The next requests await the other replicas first, which takes along the items held back for them.
         (_context.View, _alternateView) = (_alternateView, _context.View);
         var isHolding = !_context.Replicas.Flush(_context.Now) || _context.Admission.Waiting.Count > 0
@@ -147,6 +149,7 @@ internal sealed class CoordinatorActor : UntypedActor, IWithTimers
         for (var left = admission.Deferred.Count; left > 0; left--) Start(admission.TakeDeferred());
         foreach (var quorum in _context.Quorums.All) quorum.CheckDeadline();
         _linearizable.CheckDeadlines();
+        GetPage.AskOverdueSpares(_context);
         // The meter adds up the reports, and the limit is the node's.
         var limit = _index == 0 ? _context.Node.Admission.Limit : 0;
         _context.Node.Meter.Report(_index, new CoordinatorLoad(admission.InFlight, limit, _context.Replicas.Depths()));

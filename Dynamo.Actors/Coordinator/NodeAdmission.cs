@@ -73,19 +73,19 @@ internal sealed class NodeAdmission
         /// <summary>Counts a request whose latency does not adapt the limit.</summary>
         public void Hold(ClientCall call)
         {
-            lock (node._gate) Add(call.Party);
+            lock (node._gate) Add(call.Party, call.Request.Weight);
         }
 
         public void EndHold(ClientCall call)
         {
-            lock (node._gate) Remove(call.Party);
+            lock (node._gate) Remove(call.Party, call.Request.Weight);
         }
 
         public void Acquire(ClientCall call, TimeSpan now)
         {
             lock (node._gate)
             {
-                Add(call.Party);
+                Add(call.Party, call.Request.Weight);
                 _running++;
                 node._capacity.Began(now);
                 if (call.Request is not PutRequest { IsLarge: true } put) return;
@@ -100,7 +100,7 @@ internal sealed class NodeAdmission
             var isSmall = outcome is not Outcome.Found { Merged.ValueBytes: >= LargePuts.LeastBytes };
             lock (node._gate)
             {
-                Remove(call.Party);
+                Remove(call.Party, call.Request.Weight);
                 _running--;
                 node._capacity.Ended(acquiredAt, isAnswered: outcome is { IsRefusal: false });
                 if (call.Request is PutRequest { IsLarge: true }) EndLargePut(now);
@@ -112,8 +112,7 @@ internal sealed class NodeAdmission
         {
             lock (node._gate)
             {
-                foreach (var (party, count) in _byParty.ToArray())
-                    for (var i = 0; i < count; i++) Remove(party);
+                foreach (var (party, count) in _byParty.ToArray()) Remove(party, count);
                 while (_largePuts > 0) EndLargePut(now);
                 node._capacity.Abandon(_running);
                 _running = 0;
@@ -126,18 +125,18 @@ internal sealed class NodeAdmission
             node._largePuts.Ended(now);
         }
 
-        private void Add(Party party)
+        private void Add(Party party, int weight)
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(_byParty, party, out _)++;
-            Count++;
-            node.PoolOf(party).Began(party.Bucket);
+            CollectionsMarshal.GetValueRefOrAddDefault(_byParty, party, out _) += weight;
+            Count += weight;
+            node.PoolOf(party).Began(party.Bucket, weight);
         }
 
-        private void Remove(Party party)
+        private void Remove(Party party, int weight)
         {
-            if (--CollectionsMarshal.GetValueRefOrAddDefault(_byParty, party, out _) == 0) _byParty.Remove(party);
-            Count--;
-            node.PoolOf(party).Ended(party.Bucket);
+            if ((CollectionsMarshal.GetValueRefOrAddDefault(_byParty, party, out _) -= weight) == 0) _byParty.Remove(party);
+            Count -= weight;
+            node.PoolOf(party).Ended(party.Bucket, weight);
         }
     }
 }

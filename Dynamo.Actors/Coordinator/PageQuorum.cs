@@ -69,15 +69,19 @@ internal sealed class PageQuorum<TPage>
 
     public IEnumerable<IActorRef> Senders => _listed.Select(listed => listed.Replica.Actor);
 
+    /// <summary>Call before <see cref="CollectAsync"/>, which then asks these replicas only if the others do not suffice.</summary>
+    public void NoteLate(List<NodeId> nodes) => _late.AddRange(_replicas.Where(replica => nodes.Contains(replica.Node)));
+
     /// <returns>Null: the pages suffice.</returns>
     public async Task<RequestFailed?> CollectAsync(RequestMaker request)
     {
-        var (wanted, asked) = (IsJoint ? _replicas.Length : _groups[0].Needed, 0);
-        while (_listed.Count < wanted && asked < _replicas.Length)
-            asked += await AskAsync([.. _replicas.Skip(asked).Take(wanted - _listed.Count)], request);
+        var prompt = _late.Count == 0 ? _replicas : [.. _replicas.Except(_late)];
+        var (wanted, asked) = (IsJoint ? prompt.Length : _groups[0].Needed, 0);
+        while (_listed.Count < wanted && asked < prompt.Length)
+            asked += await AskAsync([.. prompt.Skip(asked).Take(wanted - _listed.Count)], request);
         // Replicas that refuse writes must not outvote the others.
         if (_refusers == _listed.Count)
-            await AskAsync([.. _replicas.Skip(asked).Where(replica => replica.IsHealthy)], request);
+            await AskAsync([.. prompt.Skip(asked).Where(replica => replica.IsHealthy)], request);
         // A page over many tombstones can outlast the replica timeout on every node.
         if (_late.Count > 0 && !_allowsStale && _patience > _timeout && Shortfall() is not null)
         {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Requests;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 using Dynamo.Protocol;
@@ -9,8 +10,9 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Coordinator;
 
 /// <summary>
-/// One page of a query. R replicas send the digests of their next items, and one of them the sets too. The client gets
-/// the items on which they differ, which repairs them. The node keeps no state between pages.
+/// One page of a query that is no <see cref="ProvenQuery"/>. R replicas send the digests of their next items, and one
+/// of them the sets too. The client gets the items on which they differ, which repairs them. The node keeps no state
+/// between pages.
 /// </summary>
 internal sealed class Query
 {
@@ -20,20 +22,22 @@ internal sealed class Query
     private readonly QuorumRules _rules;
     private readonly PageQuorum<ItemsPage> _quorum;
 
-    private Query(RequestContext context, ClientCall call)
+    private Query(RequestContext context, ClientCall call, List<NodeId> late)
     {
         (_context, _call, _request) = (context, call, (QueryRequest)call.Request);
         var (bucket, partition) = (_request.Key.Bucket, context.View.Ring.PartitionOf(_request.Key.Token));
         var rules = _request.Quorum.Over(context.OptionsOf(bucket).Quorum);
         _rules = rules with { R = rules.NodesPerRead };
         _quorum = new(context, _request, bucket, partition, [(bucket, _rules)]);
+        _quorum.NoteLate(late);
     }
 
     private int Max => Math.Clamp(_request.Max, 1, PageMerge.MaxKeys);
 
-    public static void Start(RequestContext context, ClientCall call)
+    /// <param name="late">The replicas that have just let an ask for this page time out.</param>
+    public static void Start(RequestContext context, ClientCall call, List<NodeId> late)
     {
-        var query = new Query(context, call);
+        var query = new Query(context, call, late);
         context.Delegate(call, query._quorum.CollectAsync(query.RequestOf), query.ReplyOf, mayDefer: true);
     }
 
@@ -58,7 +62,7 @@ internal sealed class Query
             (!_quorum.IsJoint && replicas.Length >= UnsettledUpdates.Settling(_rules), _context.Clock.NowMs);
         foreach (var (key, set) in merged)
         {
-            var got = set is null ? null : Replies.GotOf(key, new(set, replicas.Length), isSettled, _context.Tokens, nowMs);
+            var got = set is null ? null : GetReply.Of(key, new(set, replicas.Length), isSettled, _context.Tokens, nowMs);
             // Every replica of the majority has listed this very set.
             if (got is not null && _request.Quorum.Settles && !_quorum.MayBeStale) got = got with { IsSettled = true };
             var item = new QueriedItem(key.Encoded.AsMemory(^key.SortKey.Length), got);

@@ -171,7 +171,8 @@ internal sealed class Replicas
         item, With(node, actor, to => LargeSets.WriteAsync(to, [item], _node.Settings.Limits.BatchBytes, Timeout)),
         (stored, failure) => handle?.Invoke(stored?[0] ?? WriteOutcome.Refused, null, failure is AskTimeoutException));
 
-    private Task<T> With<T>(NodeId node, string actor, Func<IActorRef, Task<T>> ask) =>
+    /// <summary>Runs an ask, which fails if the node's address is unknown.</summary>
+    public Task<T> With<T>(NodeId node, string actor, Func<IActorRef, Task<T>> ask) =>
         ActorOf(node, actor) is { } to ? ask(to) : Task.FromException<T>(new ActorNotFoundException($"{actor} of {node}"));
 
     private void Complete<T>(PeerQueue<T> queue, int items, bool isAnswered)

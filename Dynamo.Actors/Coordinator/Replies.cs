@@ -86,19 +86,6 @@ internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
         _ => throw new NotSupportedException($"{outcome} is not a failure"),
     };
 
-    /// <summary>The reply for a set that was read outside a get.</summary>
-    /// <param name="isSettled">Every later read meets a replica that has the set's updates.</param>
-    public static GetReply GotOf(StorageKey key, Outcome.Found found, bool isSettled, ContextToken tokens, long nowMs)
-    {
-        var set = found.Merged.Committed();
-        var unsettled = isSettled || set.Updates.IsEmpty ? [] : UnsettledUpdates.Of(set, _ => false);
-        return new(0, found.Values(nowMs), set.IsEmpty ? [] : tokens.Seal(set.Clock, key, unsettled), found.Answered)
-        {
-            Data = found.Data(nowMs),
-            Metadata = ReadMetadata.Of(set, nowMs),
-        };
-    }
-
     public static int SizeOf(QueriedItem item) => SizeOf(item.SortKey) + (item.Got is { } got ? SizeOf(got) : 0);
 
     // Data type values and metadata follow the plain values, in a message of their own.
@@ -119,6 +106,8 @@ internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
             + (int)get.Data.Aggregate(0L, (sum, data) => sum + data.Bytes) + (get.Metadata?.Bytes ?? 0),
         PutReply put => put.Context.Length + (put.Took.Length * MaxReceiptLineBytes),
         ListReply list => list.Keys.Sum(key => key.Encoded.Length + 4),
+        EncodedReply encoded => encoded.Bytes.Length,
+        GetPageReply page => page.Gots.Sum(got => got is null ? 1 : SizeOf(got)),
         QueryReply page => page.ScannedTo.Length + page.Items.Sum(SizeOf),
         RequestFailed failed => failed.Context.Length + Encoding.UTF8.GetByteCount(failed.Reason)
             + (failed.Violation is { } bad ? $"{bad.Code}{bad.Field}{bad.Limit}".Length : 0),

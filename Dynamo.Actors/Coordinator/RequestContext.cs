@@ -40,6 +40,9 @@ internal sealed record NodeServices(
 
     internal Func<StoreGaps> Gaps { get; init; } = () => StoreGaps.None;
 
+    /// <inheritdoc cref="IStorageEngine.HasSlowReads"/>
+    internal Func<bool> HasSlowReads { get; init; } = () => false;
+
     /// <summary>Runs a commit that changes no record.</summary>
     internal Func<StorageKey, Task<ImmutableArray<Applied>>> ProbeCommit { get; init; } =
         _ => Task.FromResult(ImmutableArray<Applied>.Empty);
@@ -65,6 +68,7 @@ internal sealed class RequestContext : IDisposable
         Asks = new PendingAsks(actor.Self);
         Stores = new StoreTimes(node, System.Scheduler, Asks);
         Replicas = new Replicas(node, System, Asks, Stores, View);
+        Pages = new PageAsks(this);
         QueuedPuts = new QueuedPuts(this);
         Memory = new ClientMemory(InFlightBudget.Of(System), node.Clients, Settings.Limits.InFlight);
         Replies = new Replies(Settings, Memory);
@@ -87,6 +91,8 @@ internal sealed class RequestContext : IDisposable
     public PendingAsks Asks { get; }
     public StoreTimes Stores { get; }
     public Replicas Replicas { get; }
+    public PageAsks Pages { get; }
+
     public QueuedPuts QueuedPuts { get; }
     public ClientMemory Memory { get; }
     public Replies Replies { get; }
@@ -95,6 +101,9 @@ internal sealed class RequestContext : IDisposable
 
     /// <summary>The gets that began with spares, oldest first.</summary>
     public Queue<QuorumGet> GetsWithSpares { get; } = [];
+
+    /// <summary>The pages of gets that wait for their witnesses, and have not asked their spares.</summary>
+    public List<GetPage> PagesWithSpares { get; } = [];
 
     /// <summary>The largest value that fits a frame.</summary>
     public int MaxSiblingBytes { get; }
@@ -115,6 +124,12 @@ internal sealed class RequestContext : IDisposable
     public void BeginTurn() => (Now, Current) = (System.Scheduler.MonotonicClock, null);
 
     public BucketOptions OptionsOf(string bucket) => View.State.OptionsOf(bucket, Settings.Bucket);
+
+    /// <summary>Writes the rows of a page that just enough replicas for the quorum confirm.</summary>
+    public RowWriter RowWriterOf(QuorumRules rules) => new(Tokens, Clock.NowMs, rules.NodesPerRead)
+    {
+        AreUpdatesSettled = rules.NodesPerRead >= UnsettledUpdates.Settling(rules),
+    };
 
     /// <summary>Replies with the result of a listing, query or relay. The call counts as in flight until then.</summary>
     /// <param name="replyOf">Runs in the coordinator's turn.</param>

@@ -111,7 +111,7 @@ internal sealed class FeedReadQueue(DynamoSettings settings, MajorityReads major
         var (states, room) = (ImmutableArray.CreateBuilder<FeedState>(), new ByteBudget(2 * PageRoom.MaxBytes));
         foreach (var read in reads.TakeWhile(read => read.IsSettled))
         {
-            var got = Replies.GotOf(read.Key, new(read.Merged, majority), hasSettledUpdates, _tokens, nowMs);
+            var got = GetReply.Of(read.Key, new(read.Merged, majority), hasSettledUpdates, _tokens, nowMs);
             var bytes = Replies.SizeOf(got);
             if (!room.TryTake(bytes)) break;
             // After a change there may be fewer parts. The consumer sees another state then, and starts again.

@@ -241,6 +241,7 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
         StartCoordinators(new NodeServices(_settings, replica, hints, _pace, _traffic, _requests)
         {
             Gaps = () => _engine.Gaps,
+            HasSlowReads = () => _engine.HasSlowReads,
             ProbeCommit = key => _engine.WriteAsync([new ProbeCommit(new RecordKey(key))]),
             WasIncomplete = !_engine.Gaps.IsEmpty,
         });

@@ -32,6 +32,7 @@ internal sealed class ReplicaReader : UntypedActor
     private readonly BackgroundFailures _failures = new(Context.GetLogger());
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly RecordReads _reads;
+    private readonly PageReader _pages;
     private readonly FeedRetention _retention;
     private readonly ExpiryClock _clock = new(Context.System.Scheduler);
     private readonly StoreFence _fence = StoreFence.Of(Context.System);
@@ -46,6 +47,7 @@ internal sealed class ReplicaReader : UntypedActor
         _hintsUnderWay = hintsUnderWay;
         _retention = new FeedRetention(engine);
         _reads = new RecordReads(self, engine, answerBytes, isWitness);
+        _pages = new PageReader(engine, _clock, mayWait: true);
     }
 
     /// <param name="answerBytes">See <see cref="StorageReplica.Props"/>.</param>
@@ -61,6 +63,8 @@ internal sealed class ReplicaReader : UntypedActor
         {
             case StoreRequest request when _fence.Blocks(request, Sender): break;
             case BegunReads reads when _fence.Blocks(reads.Batch, Sender): break;
+            case BegunPages pages when _fence.Blocks(pages.Request, Sender): break;
+            case BegunPages pages: Sender.Tell(_pages.Continue(pages)); break;
             case ReadBatch reads: Sender.Tell(_reads.Finish(_reads.Begin(reads), _damaged)); break;
             case BegunReads reads: Sender.Tell(_reads.Finish(reads, _damaged)); break;
             case SliceRequest asked: Sender.Tell(SliceOf(asked)); break;

@@ -31,6 +31,8 @@ internal sealed class StorageReplica : UntypedActor
     private readonly RepairLog _repairs = new();
     private readonly StoreReports _reports = new(Context.Parent);
     private readonly RecordReads _reads;
+    private readonly ExpiryClock _clock = new(Context.System.Scheduler);
+    private readonly PageReader _pages;
     private readonly Acceptor _acceptor;
     private readonly IActorRef _scanner;
     private readonly IActorRef[] _readers;
@@ -52,6 +54,7 @@ internal sealed class StorageReplica : UntypedActor
         _engine = engine;
         (_readers, _scanner) = (readers, scanner);
         _reads = new RecordReads(self, engine, answerBytes);
+        _pages = new PageReader(engine, _clock, mayWait: false);
     }
 
     private ClusterState State => _acceptor.View.State;
@@ -81,6 +84,7 @@ internal sealed class StorageReplica : UntypedActor
         switch (message)
         {
             case ReadBatch reads: OnReads(reads); break;
+            case PageBatch or ProofBatch: OnPages((StoreRequest)message); break;
             case ItemsRequest items: OnItems(items); break;
             case KeysRequest keys: OnKeys(keys); break;
             case HeldKeysRequest held: OnHeldKeys(held); break;
@@ -95,7 +99,7 @@ internal sealed class StorageReplica : UntypedActor
             case Acceptor.Performed steps: OnDone(_acceptor.Finish(steps)); break;
             case StoreDone done: OnDone(done); break;
 
-            case ViewChanged changed: OnViewChanged(changed.View); break;
+            case ViewChanged changed: OnViewChanged(changed); break;
             case BeginHandoff begin: OnBeginHandoff(begin); break;
             case MismatchedPeers peers: _refusedPeers.Use(peers); break;
             case ReportNextStored: _reports.Ask(); break;
@@ -125,6 +129,15 @@ internal sealed class StorageReplica : UntypedActor
         var (reader, sender, request) = (NextReader(), Sender, TellsRefusal ? new WhileRefusing(begun) : (object)begun);
         if (_engine.HasSlowReads) _engine.StartPreload(begun.KeysLeft(), () => reader.Tell(request, sender));
         else reader.Tell(request, sender);
+    }
+
+    // The comparison that follows a refusal has the rules for a store that refuses writes.
+    private void OnPages(StoreRequest batch)
+    {
+        var begun = PageReader.Begin(batch);
+        if (Admission.WhyNotRead(allowsStale: false) is not null || TellsRefusal) Sender.Tell(PageReader.Refusal(batch));
+        else if (_pages.Continue(begun) is { } response) Sender.Tell(response);
+        else NextReader().Forward(begun);
     }
 
     private void OnItems(ItemsRequest items)
@@ -277,10 +290,11 @@ internal sealed class StorageReplica : UntypedActor
 
     // ---- the node's state
 
-    private void OnViewChanged(ClusterView view)
+    private void OnViewChanged(ViewChanged changed)
     {
-        _refusedPeers.Use(view.State);
-        _acceptor.View = view;
+        _refusedPeers.Use(changed.View.State);
+        _acceptor.View = changed.View;
+        _clock.Use(changed);
     }
 
     // The mode has changed already, so the store has every write that this actor will take, except anti-entropy's.

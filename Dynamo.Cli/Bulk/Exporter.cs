@@ -6,11 +6,14 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Bulk;
 
-/// <summary>Lists keys, reads them concurrently, and writes them in listing order.</summary>
+/// <summary>Lists keys, reads them in pages, and writes them in listing order.</summary>
 internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Retry retry, int inFlight)
 {
     // A listing costs a request per partition, so more buckets than this share one listing.
     private const int MaxListings = 8;
+
+    private const int ChunksAhead = 3;
+    private const int ChunkBytes = 1 << 20;
 
     // A value's size is unknown until it arrives, so each read is charged a decaying maximum of the recent ones.
     private long _expectedBytes = 1 << 20;
@@ -20,6 +23,8 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
 
     private QuorumSurvey Survey => field ??= new(() => dynamo.Ring, (bucket, token) =>
         dynamo.ListPartitionAsync(bucket, default, ListToken.Of(new(token, null)), SettingsOfListing(bucket), max: 1));
+
+    private int MaxChunkKeys => Math.Max(1, inFlight / (ChunksAhead + 1));
 
     public long Exported { get; private set; }
 
@@ -37,15 +42,33 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
             _expectedBytes = Math.Max(writer.Write(record), _expectedBytes * 15 / 16);
             Exported++;
         });
+        var ahead = new Queue<(DynamoKey[] Keys, Task<(GetResult?[], DateTimeOffset)> Results)>();
         await foreach (var page in PagesAsync(bucket, prefix))
         {
-            foreach (var key in page.Keys)
+            for (int start = 0, count; start < page.Keys.Count; start += count)
             {
-                window.MaxCount = _concurrency;
-                await window.AddAsync(TimedReadAsync(key), _expectedBytes);
+                count = (int)Math.Clamp(ChunkBytes / Math.Max(1, _expectedBytes), 1, MaxChunkKeys);
+                DynamoKey[] keys = [.. page.Keys.Skip(start).Take(count)];
+                ahead.Enqueue((keys, TryReadPagesAsync(keys)));
+                if (ahead.Count > ChunksAhead) await WriteOldestAsync();
             }
         }
+        while (ahead.Count > 0) await WriteOldestAsync();
         await window.DrainAsync();
+
+        async Task WriteOldestAsync()
+        {
+            var (keys, reading) = ahead.Dequeue();
+            var (results, readAt) = await reading;
+            // Leave the client's completion thread before writing to the file.
+            await dynamo.Clock.Yield();
+            foreach (var (key, got) in keys.Zip(results))
+            {
+                window.MaxCount = _concurrency;
+                var read = got is null ? TimedReadAsync(key) : Task.FromResult((KeyRecord.Of(key, got, readAt), false));
+                await window.AddAsync(read, _expectedBytes);
+            }
+        }
     }
 
     /// <summary>Lists keys up to the first item that <see cref="RunAsync"/> would write.</summary>
@@ -67,8 +90,6 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
             {
                 var page = await listing;
                 listing = page.Next is { } next ? ListAsync(name, prefix, next) : null;
-                // Leave the client's completion thread before writing to the file.
-                await dynamo.Clock.Yield();
                 yield return page;
             }
         }
@@ -112,6 +133,20 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
     // With PR, a read during a change of N needs a majority of the former primaries.
     private RequestSettings StrictIn(string bucket) =>
         settings.AsBulk() with { PR = Math.Max(1, dynamo.PROf(bucket, settings)) };
+
+    /// <returns>The results, of which a null one needs a get, and the time from which their TTLs count.</returns>
+    private async Task<(GetResult?[], DateTimeOffset)> TryReadPagesAsync(DynamoKey[] keys)
+    {
+        try
+        {
+            return (await dynamo.GetPagesAsync(keys, StrictIn, isContextOnly: false, CancellationToken.None), DateTimeOffset.UtcNow);
+        }
+        catch (DynamoException)
+        {
+            // The gets retry, and name the partitions that are missing.
+            return (new GetResult?[keys.Length], default);
+        }
+    }
 
     private async Task<(KeyRecord? Record, bool IsLate)> TimedReadAsync(DynamoKey key)
     {

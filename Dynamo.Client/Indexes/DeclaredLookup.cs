@@ -30,13 +30,13 @@ internal class DeclaredLookup(DynamoClient client, string bucket, string name, I
         return (open, Definition.SelectionOf(query) with { Party = query.Party });
     }
 
-    protected override async Task<bool> MayOmitAsync(IndexReader reader)
+    protected override async Task<bool> MayOmitAsync(IndexReader reader, IndexStore store)
     {
         if (query.IsUnreadable) return false;
         DynamoChange? omitted;
         try
         {
-            omitted = await FindOmittedAsync(reader).ConfigureAwait(false);
+            omitted = await FindOmittedAsync(reader, store).ConfigureAwait(false);
         }
         // Those entries have their own partition, whose outage must not fail the lookups of all terms.
         catch (DynamoException e) when (e is DynamoQuorumException or DynamoUnavailableException)
@@ -56,13 +56,13 @@ internal class DeclaredLookup(DynamoClient client, string bucket, string name, I
         return new([.. items], next) { MayBeStale = mayBeStale };
     }
 
-    private async Task<DynamoChange?> FindOmittedAsync(IndexReader reader)
+    private async Task<DynamoChange?> FindOmittedAsync(IndexReader reader, IndexStore store)
     {
         foreach (var sort in UnreadableSorts.ToCheck(FieldTerm.Of(Definition.Declaration, query.Term), query.IsRange))
         {
             var omitted = await reader.FindUnreadableAsync(
-                layout => layout.QueryOf(FieldTerms.UnreadableKey, all => all with { From = sort, To = sort }),
-                record => Definition.WhyOmits(record.Change.Result, query) is not null, Stop, query.Party).ConfigureAwait(false);
+                store, store.Layout.QueryOf(FieldTerms.UnreadableKey, all => all with { From = sort, To = sort }),
+                record => Definition.WhyOmits(record.Change.Result, query) is not null, Stop).ConfigureAwait(false);
             if (omitted is not null) return omitted.Change;
         }
         return null;

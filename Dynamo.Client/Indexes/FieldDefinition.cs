@@ -32,21 +32,24 @@ internal sealed class FieldDefinition(IndexGeneration generation)
 
     public override IndexedRecord Apply(IndexLayout layout, DynamoChange change)
     {
-        FieldTerms[] siblings = [.. change.Result.Values.Select(value => FieldTerms.Of(Declaration, value))];
-        var entries =
-            siblings.SelectMany(sibling => sibling.Terms, (of, term) => layout.EntryOf(change.Key, term.Key, of.Sort));
+        var values = change.Result.Values;
+        var siblings = new FieldTerms[values.Count];
+        var entries = new List<DynamoKey>(siblings.Length);
+        for (var i = 0; i < siblings.Length; i++)
+        {
+            siblings[i] = FieldTerms.Of(Declaration, values[i]);
+            foreach (var term in siblings[i].Terms) entries.Add(layout.EntryOf(change.Key, term.Key, siblings[i].Sort));
+        }
         var fault = change.Result.Data.Count > 0 ? "the value is of a data type"
             : Array.Find(siblings, sibling => sibling.Fault is not null)?.Fault;
         if (fault is not null)
         {
             var sorts = siblings.Where(sibling => sibling.Fault is not null).SelectMany(UnreadableSorts.Of)
                 .DefaultIfEmpty(UnreadableSorts.NoLookup);
-            entries = entries.Concat(sorts.Select(sort => layout.EntryOf(change.Key, FieldTerms.UnreadableKey, sort)));
+            foreach (var sort in sorts) entries.Add(layout.EntryOf(change.Key, FieldTerms.UnreadableKey, sort));
         }
-        return new(change, Distinct([.. entries]), IsCertain: true, fault);
+        return new(change, entries.Count > 1 ? [.. entries.Distinct()] : [.. entries], IsCertain: true, fault);
     }
-
-    private static DynamoKey[] Distinct(DynamoKey[] entries) => entries.Length > 1 ? [.. entries.Distinct()] : entries;
 
     /// <summary>The value has the query's term, and is within its bounds.</summary>
     public bool Matches(ReadOnlyMemory<byte> value, IndexQuery query) => IsMatch(FieldTerms.Of(Declaration, value), query);

@@ -22,9 +22,9 @@ internal sealed class FunctionLookup<T>(
     protected override Task<(OpenIndex Index, IndexSelection Selection)> OpenAsync() =>
         Task.FromResult<(OpenIndex, IndexSelection)>((index, selection));
 
-    protected override async Task<bool> MayOmitAsync(IndexReader reader)
+    protected override async Task<bool> MayOmitAsync(IndexReader reader, IndexStore store)
     {
-        var unreadable = await reader.FindUnreadableAsync(layout => new(layout.Unreadable), _ => true, Stop).ConfigureAwait(false);
+        var unreadable = await reader.FindUnreadableAsync(store, new(store.Layout.Unreadable), _ => true, Stop).ConfigureAwait(false);
         if (unreadable is null || AllowsStale) return unreadable is not null;
         throw new DynamoFormatException(
             $"the index {index.Definition} cannot read the record {unreadable.Change.Key}, which may match ({unreadable.Failure}): "

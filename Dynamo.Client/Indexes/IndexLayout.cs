@@ -1,4 +1,5 @@
 using Dynamo.Core.Indexes;
+using Dynamo.Core.Ring;
 
 namespace Dynamo.Client.Indexes;
 
@@ -9,6 +10,8 @@ internal sealed class IndexLayout(string site, string source, string name, strin
 
     // In a tuple, a part ends with a space, and a longer part continues with an exclamation mark or a higher byte.
     private const byte AtPart = (byte)' ', PastPart = (byte)'!';
+
+    private static readonly DynamoSortKey UnreadableHash = HashOf(FieldTerms.UnreadableKey);
 
     // All records of a lookup have its term, which is then hashed once.
     private volatile Term? _lastTerm;
@@ -36,8 +39,8 @@ internal sealed class IndexLayout(string site, string source, string name, strin
     public IndexLayout OfVersion(string other) => new(site, source, name, other);
 
     /// <summary>The value of a record's entries.</summary>
-    public static DynamoSortKey ReferenceTo(DynamoKey record) => record.Sort is { } sort
-        ? DynamoSortKey.FromParts(new(record.Bytes), sort) : DynamoSortKey.FromParts(new DynamoSortKey(record.Bytes));
+    public static DynamoSortKey ReferenceTo(DynamoKey record) =>
+        new(record.Sort is { } sort ? SortKeyFormat.Join([record.Bytes, sort.Bytes]) : SortKeyFormat.Join([record.Bytes]));
 
     /// <summary>The reverse of <see cref="ReferenceTo"/>; null: the item is gone, or no index has written it.</summary>
     public DynamoKey? RecordOf(DynamoItem entry)
@@ -45,13 +48,20 @@ internal sealed class IndexLayout(string site, string source, string name, strin
         if (entry.Result.Values is not [var value, ..] || new DynamoSortKey(value) is var reference
             && !entry.Sort.Bytes.Span.EndsWith(DynamoSortKey.FromText(HashOf(reference)).Bytes.Span))
             return null;
-        var parts = reference.ToParts();
-        return new DynamoKey(parts[0].Bytes, source) { Sort = parts is [_, var sort] ? sort : default(DynamoSortKey?) };
+        return Dereference(value.Span);
     }
+
+    /// <summary>As <see cref="RecordOf"/>, without the check that an index has written the entry.</summary>
+    public DynamoKey? Dereference(ReadOnlySpan<byte> reference) => SortKeyFormat.TrySplit(reference) switch
+    {
+        [[_, ..] key] => new DynamoKey(key, source),
+        [[_, ..] key, [_, ..] sort] => new DynamoKey(key, source) { Sort = new DynamoSortKey(sort) },
+        _ => default(DynamoKey?),
+    };
 
     /// <exception cref="DynamoBadRequestException">The term is not valid Unicode, or its sort key is too long.</exception>
     public DynamoKey EntryOf(DynamoKey record, string term, DynamoSortKey sort) =>
-        DynamoSortKey.FromParts(sort).Bytes.Length is > MaxSortBytes and var bytes
+        SortKeyFormat.EscapedLength(sort.Bytes.Span) is > MaxSortBytes and var bytes
             ? throw new DynamoBadRequestException($"the sort key of a term has {bytes} bytes; the limit is {MaxSortBytes}")
             : EntryIn(CollectionOf(term), record, sort);
 
@@ -76,8 +86,11 @@ internal sealed class IndexLayout(string site, string source, string name, strin
         };
     }
 
-    private static DynamoKey EntryIn(DynamoKey collection, DynamoKey record, DynamoSortKey sort) =>
-        collection with { Sort = DynamoSortKey.FromParts(sort, HashOf(ReferenceTo(record))) };
+    private static DynamoKey EntryIn(DynamoKey collection, DynamoKey record, DynamoSortKey sort)
+    {
+        var hash = DynamoSortKey.FromText(HashOf(ReferenceTo(record)));
+        return collection with { Sort = new DynamoSortKey(SortKeyFormat.Join([sort.Bytes, hash.Bytes])) };
+    }
 
     private static DynamoSortKey? Bound(DynamoSortKey? sort, params ReadOnlySpan<byte> end) => sort is { } given
         ? new DynamoSortKey((byte[])[.. DynamoSortKey.FromParts(given).Bytes.Span, .. end]) : default(DynamoSortKey?);
@@ -86,6 +99,7 @@ internal sealed class IndexLayout(string site, string source, string name, strin
 
     private DynamoKey CollectionOf(string term)
     {
+        if (term == FieldTerms.UnreadableKey) return KeyOf(UnreadableHash);
         var last = _lastTerm;
         if (last?.Text != term) _lastTerm = last = new(term, KeyOf(HashOf(term)));
         return last.Collection;

@@ -72,17 +72,25 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
         throw DynamoUnavailableException.IndexNotReady($"the index {definition} is incomplete: {cause}");
     }
 
+    /// <summary>
+    /// The index must be complete before its entries are read, and still be so afterwards: a drop changes a register and
+    /// deletes the checkpoint first.
+    /// </summary>
+    /// <inheritdoc cref="RequireCompleteAsync" path="/exception"/>
+    public async ValueTask<IndexStore> OpenCompleteAsync(object? party, CancellationToken stop)
+    {
+        var store = await IndexStore.OpenAsync(client, definition, stop, party).ConfigureAwait(false);
+        if (!store.IsBuilt && _completeFor != store.Epoch) await RequireCompleteAsync(store).ConfigureAwait(false);
+        return store;
+    }
+
     /// <summary>Like the page of a query, it ends early after a second, or at about 1 MiB.</summary>
     /// <inheritdoc cref="RequireCompleteAsync" path="/exception"/>
     public async Task<(List<IndexedRecord> Records, string? Next)> PageAsync(
-        IndexSelection selection, string token, CancellationToken stop)
+        IndexStore store, IndexSelection selection, string token, CancellationToken stop)
     {
-        var store = await IndexStore.OpenAsync(client, definition, stop, selection.Party).ConfigureAwait(false);
         var query = store.Layout.QueryOf(selection.Term, selection.Select);
         var page = new LookupPage(query, token, selection.Filter);
-        // The index must be complete before the entries are read, and still be so afterwards: a drop changes a
-        // register and deletes the checkpoint first.
-        if (_completeFor != store.Epoch) await RequireCompleteAsync(store).ConfigureAwait(false);
         var seen = new HashSet<DynamoKey>();
         var (after, isTorn) = await ScanAsync(token).ConfigureAwait(false);
         // Between two requests, an entry may have moved from ahead of the scan to behind it.
@@ -115,16 +123,14 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
     }
 
     /// <summary>Finds a record that still has one of the entries, and that the caller looks for; null: there is none.</summary>
+    /// <param name="store">Of the lookup.</param>
     /// <param name="entries">Selects entries of unreadable records.</param>
     /// <param name="isWanted">Judges each such record.</param>
     /// <param name="stop">Cancels the search.</param>
-    /// <param name="party">See <see cref="LibrarySettings.Party"/>.</param>
     public async Task<IndexedRecord?> FindUnreadableAsync(
-        Func<IndexLayout, DynamoQuery> entries, Func<IndexedRecord, bool> isWanted, CancellationToken stop,
-        object? party = null)
+        IndexStore store, DynamoQuery entries, Func<IndexedRecord, bool> isWanted, CancellationToken stop)
     {
-        var store = await IndexStore.OpenAsync(client, definition, stop, party).ConfigureAwait(false);
-        var query = entries(store.Layout) with { Limit = FirstUnreadableEntries };
+        var query = entries with { Limit = FirstUnreadableEntries };
         for (var token = ""; token is not null;)
         {
             var page = await client.QueryPageAsync(query, token, store.Majority, stop).ConfigureAwait(false);
@@ -144,7 +150,7 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
         var (node, hash) = entries.ServedBy;
         var known = hash == store.StateHash ? store : store.Knowing(await _states.GetAsync(node, hash, stop).ConfigureAwait(false));
         await RequireCompleteAsync(known).ConfigureAwait(false);
-        if (known.Epoch != store.Epoch)
+        if (known != store && known.Epoch != store.Epoch)
             throw DynamoUnavailableException.IndexNotReady($"the index {definition} was rebuilt or filled during the lookup");
     }
 

@@ -181,26 +181,41 @@ internal sealed class IndexStore
 
     /// <summary>Reads the entries' records with their bucket's quorum. That can confirm an entry, but not disprove it.</summary>
     public Task<(DynamoItem Entry, IndexedRecord Record)[]> ReadRecordsAsync(IEnumerable<DynamoItem> entries) =>
-        WithRecordsAsync(entries, async keys => await Concurrently.MapAsync(
-            keys, ShareOf(BatchReads.MaxInFlight), (key, _) => _client.GetAsync(key, _fresh, _stop), _stop)
-            .ConfigureAwait(false));
+        WithRecordsAsync(entries, UncheckedRecordOf, async keys =>
+            await _client.GetAllAsync(keys, _fresh, ShareOf(BatchReads.MaxInFlight), _stop).ConfigureAwait(false));
 
     /// <summary>Reads the entries' records so that any later state causes an event, which rewrites its entries.</summary>
     public Task<(DynamoItem Entry, IndexedRecord Record)[]> SettleRecordsAsync(IEnumerable<DynamoItem> entries) =>
-        WithRecordsAsync(entries, async keys =>
+        WithRecordsAsync(entries, Layout.RecordOf, async keys =>
             await _client.ReadSettledAsync(_definition.Site, keys, _stop, Party).ConfigureAwait(false));
 
+    // A record confirms an entry only by having its very key, which ends with the hash of the record's own key.
+    private DynamoKey? UncheckedRecordOf(DynamoItem entry) =>
+        entry.Result.Values is [var value, ..] && value.Length <= _site.Limits.MaxKeyBytes
+            ? Layout.Dereference(value.Span)
+            : Layout.RecordOf(entry);
+
     private async Task<(DynamoItem Entry, IndexedRecord Record)[]> WithRecordsAsync(
-        IEnumerable<DynamoItem> entries, Func<DynamoKey[], Task<IReadOnlyList<GetResult>>> read)
+        IEnumerable<DynamoItem> entries, Func<DynamoItem, DynamoKey?> recordOf, Func<DynamoKey[], Task<IReadOnlyList<GetResult>>> read)
     {
-        (DynamoItem Entry, DynamoKey Key)[] pairs =
-            [.. from entry in entries let key = Layout.RecordOf(entry) where key is not null select (entry, key.Value)];
-        if (pairs.Length == 0) return [];
-        DynamoKey[] keys = [.. pairs.Select(pair => pair.Key).Distinct()];
-        var results = await read(keys).ConfigureAwait(false);
-        LargestRecord = Math.Max(LargestRecord, results.Max(ResultSize.Of));
-        var records = keys.Zip(results, (key, got) => (key, _definition.Apply(Layout, new(key, got)))).ToDictionary();
-        return [.. pairs.Select(pair => (pair.Entry, records[pair.Key]))];
+        var pairs = new List<(DynamoItem Entry, int Record)>();
+        var keys = new OrderedDictionary<DynamoKey, bool>();
+        foreach (var entry in entries)
+        {
+            if (recordOf(entry) is not { } key) continue;
+            keys.TryAdd(key, true, out var index);
+            pairs.Add((entry, index));
+        }
+        if (pairs.Count == 0) return [];
+        DynamoKey[] distinct = [.. keys.Keys];
+        var results = await read(distinct).ConfigureAwait(false);
+        var records = new IndexedRecord[distinct.Length];
+        for (var i = 0; i < records.Length; i++)
+        {
+            LargestRecord = Math.Max(LargestRecord, ResultSize.Of(results[i]));
+            records[i] = _definition.Apply(Layout, new(distinct[i], results[i]));
+        }
+        return [.. pairs.Select(pair => (pair.Entry, records[pair.Record]))];
     }
 
     private Task<TResult[]> ForEachAsync<TItem, TResult>(IEnumerable<TItem> items, Func<TItem, Task<TResult>> request) =>

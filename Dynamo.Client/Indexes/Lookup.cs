@@ -35,15 +35,18 @@ internal abstract class Lookup<TPage>(DynamoClient client, string token, TimeSpa
 
     protected virtual async Task<TPage> ReadAsync(OpenIndex index, IndexSelection selection, bool mayBeStale)
     {
-        var (records, next) = await index.Reader.PageAsync(selection, token, stop).ConfigureAwait(false);
-        // The page has shown that the index is complete, so every unreadable record has its entry.
-        var mayOmit = await MayOmitAsync(index.Reader).ConfigureAwait(false);
-        return PageOf(records, next, mayBeStale || mayOmit);
+        // Once the index is complete, every unreadable record has its entry.
+        var store = await index.Reader.OpenCompleteAsync(selection.Party, stop).ConfigureAwait(false);
+        var page = index.Reader.PageAsync(store, selection, token, stop);
+        var mayOmit = MayOmitAsync(index.Reader, store);
+        await Task.WhenAll(page, mayOmit).ConfigureAwait(false);
+        var (records, next) = await page.ConfigureAwait(false);
+        return PageOf(records, next, mayBeStale | await mayOmit.ConfigureAwait(false));
     }
 
     /// <returns>The page must be marked, because it may leave out an unreadable record.</returns>
     /// <exception cref="DynamoFormatException">It would leave one out, and the lookup allows no stale result.</exception>
-    protected abstract Task<bool> MayOmitAsync(IndexReader reader);
+    protected abstract Task<bool> MayOmitAsync(IndexReader reader, IndexStore store);
 
     protected abstract TPage PageOf(List<IndexedRecord> records, string? next, bool mayBeStale);
 

@@ -89,7 +89,8 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
 
     /// <summary>The steps of a long read time out only if no data arrives. Other requests keep their deadline.</summary>
     public bool WaitsForSlowLinks(TimeSpan now) => now - Made < DynamoClient.LongestTimeout
-        && Request is QueryRequest or ListRequest or GetRequest { Quorum: RequestSettings { Library.IsBulk: true } };
+        && Request is QueryRequest or ListRequest or GetPageRequest
+            or GetRequest { Quorum: RequestSettings { Library.IsBulk: true } };
 
     /// <summary>The call has begun, and goes to a node that was chosen for it: see <see cref="Router.Sharing"/>.</summary>
     /// <returns>The node's time limit.</returns>

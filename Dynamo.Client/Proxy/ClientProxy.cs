@@ -178,6 +178,12 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             End(call, DynamoBadRequestException.Of(reason));
             return;
         }
+        if (_cluster.DeclineOf(call.Request) is { } declined)
+        {
+            call.EndWith(declined);
+            End(call);
+            return;
+        }
         _queue.Began(call, now);
         var bucket = _cluster.OptionsOf(call.Request.Key);
         call.Steering = _options.AvoidsSlowNodes ? call.Request.SteeringIn(bucket) : null;
@@ -262,8 +268,11 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         }
         _cluster.Seen(replies.StateHash, now);
 
-        ClientReply Completed(ClientReply reply, Attempt attempt) => reply is QueryReply page
-            ? page with { ServedBy = (attempt.Node, replies.StateHash) } : attempt.Whole(reply);
+        ClientReply Completed(ClientReply reply, Attempt attempt)
+        {
+            if (reply is EncodedReply encoded) reply = ReplyCodec.Decode(encoded);
+            return reply is QueryReply page ? page with { ServedBy = (attempt.Node, replies.StateHash) } : attempt.Whole(reply);
+        }
     }
 
     private void OnReply(Attempt attempt, ClientReply reply, TimeSpan now)

@@ -203,6 +203,11 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     public StaleReads StaleOf(ClientRequest request) =>
         request.Stale == StaleReads.Allowed && IsLinearizable(request) ? StaleReads.Never : request.Stale;
 
+    /// <summary>The reply to a page that nodes of 0.15.0 would reject. It leaves all keys to single requests.</summary>
+    /// <returns>Null: the request may be sent.</returns>
+    public ClientReply? DeclineOf(ClientRequest request) =>
+        request is GetPageRequest && Directory!.State.Level < FeatureLevel.V0160 ? new GetPageReply(0, []) : null;
+
     /// <summary>The refusal of a write that relies on siblings, in a bucket that would discard them.</summary>
     /// <returns>Null: the request may be sent.</returns>
     public Violation? WhyNoSiblings(ClientRequest request)

@@ -16,12 +16,12 @@ internal sealed class HedgedReads(DynamoClientOptions options)
 
     public void Began(Call call)
     {
-        if (options.HedgeBudget > 0 && call is { Request: GetRequest, Open: { } first }) _begun.Enqueue((first.Id, call.Began));
+        if (options.HedgeBudget > 0 && IsHedged(call) && call.Open is { } first) _begun.Enqueue((first.Id, call.Began));
     }
 
     public void Answered(Call call, TimeSpan now)
     {
-        if (call.Request is GetRequest) _hedging.Answered(now - call.Began);
+        if (IsHedged(call)) _hedging.Answered(now - call.Began);
     }
 
     /// <summary>The gets to send to a second node now.</summary>
@@ -37,4 +37,8 @@ internal sealed class HedgedReads(DynamoClientOptions options)
             if (isOpen && _hedging.TrySpend()) yield return attempt!.Call;
         }
     }
+
+    // The pages of a bulk job are slow at any node.
+    private static bool IsHedged(Call call) =>
+        call.Request is GetRequest or GetPageRequest { Quorum: RequestSettings { Library.IsBulk: false } };
 }

@@ -37,6 +37,8 @@ internal static class ResultForm
     public static readonly ResultForm<ListReply> List = new(reply => (ListReply)reply);
     public static readonly ResultForm<QueryReply> Query = new(reply => (QueryReply)reply);
 
+    public static readonly ResultForm<GetPageReply> GetPage = new(reply => (GetPageReply)reply);
+
     private static ResultForm<DynamoResult<T>> Tried<T>(Func<ClientReply, T> of)
         where T : class => new(reply => new DynamoResult<T>(of(reply), null), failure => new DynamoResult<T>(null, failure));
 

@@ -70,9 +70,13 @@ public sealed partial class DynamoBucket<T>
     /// <param name="keys">The keys. A key may repeat.</param>
     /// <param name="settings">Overrides of the bucket's options for each get.</param>
     /// <param name="cancellation">Cancels the wait.</param>
-    public Task<IReadOnlyList<Versioned<T>>> GetBatchAsync(
-        IEnumerable<string> keys, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        BatchReads.InOrderAsync(keys, (key, token) => GetAsync(key, settings, token), cancellation);
+    public async Task<IReadOnlyList<Versioned<T>>> GetBatchAsync(
+        IEnumerable<string> keys, RequestSettings? settings = null, CancellationToken cancellation = default)
+    {
+        string[] all = [.. NotNull.Of(keys)];
+        var results = await _client.GetBatchAsync(all.Select(Key), WithDemand(settings), cancellation).ConfigureAwait(false);
+        return [.. all.Zip(results, Resolved)];
+    }
 
     /// <summary>Writes a value that replaces everything its context has seen.</summary>
     /// <inheritdoc cref="DynamoClient.PutAsync"/>

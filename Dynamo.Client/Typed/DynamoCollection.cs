@@ -185,9 +185,14 @@ public sealed class DynamoCollection<T>
         _bucket.At(sort).Ledger(Key, lines, getLog, setLog);
 
     /// <inheritdoc cref="DynamoBucket{T}.GetBatchAsync"/>
-    public Task<IReadOnlyList<Versioned<T>>> GetBatchAsync(
-        IEnumerable<DynamoSortKey> sorts, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        BatchReads.InOrderAsync(NotNull.Of(sorts), (sort, token) => GetAsync(sort, settings, token), cancellation);
+    public async Task<IReadOnlyList<Versioned<T>>> GetBatchAsync(
+        IEnumerable<DynamoSortKey> sorts, RequestSettings? settings = null, CancellationToken cancellation = default)
+    {
+        DynamoBucket<T>[] items = [.. NotNull.Of(sorts).Select(_bucket.At)];
+        var results = await _client.GetBatchAsync(items.Select(item => item.Key(Key)), _bucket.WithDemand(settings), cancellation)
+            .ConfigureAwait(false);
+        return [.. items.Zip(results, (item, got) => item.Resolved(Key, got))];
+    }
 
     /// <inheritdoc cref="DynamoBucket{T}.GetManyAsync"/>
     public IAsyncEnumerable<ItemResult<Versioned<T>>> GetManyAsync(

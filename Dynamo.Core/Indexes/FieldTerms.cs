@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using Dynamo.Core.Ring;
@@ -34,9 +35,6 @@ internal sealed record FieldTerms(FieldTerm[] Terms, string Sort = "", string? F
     /// <summary>As a part of a tuple.</summary>
     public const int MaxSortBytes = 512;
 
-    private const int MaxDepth = 256;
-    private static readonly JsonDocumentOptions Json = new() { MaxDepth = MaxDepth };
-
     private static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd"];
 
     /// <summary>The value has terms beyond <see cref="Terms"/>.</summary>
@@ -45,39 +43,10 @@ internal sealed record FieldTerms(FieldTerm[] Terms, string Sort = "", string? F
     /// <summary>The value has a sort field, which <see cref="Sort"/> lacks.</summary>
     public bool HasUnreadableSort { get; private init; }
 
-    public static FieldTerms Of(IndexDeclaration index, ReadOnlyMemory<byte> value, int maxTerms = MaxTerms)
-    {
-        var json = value.Span.StartsWith(Encoding.UTF8.Preamble) ? value[3..] : value;
-        try
-        {
-            using var document = JsonDocument.Parse(json, Json);
-            return document.RootElement.ValueKind is JsonValueKind.Object or JsonValueKind.Array
-                ? Of(index, document.RootElement, maxTerms) : new([], Fault: "the value is no JSON object");
-        }
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
-        {
-            return new([], Fault: IsTooDeep(json.Span)
-                ? $"the value is nested deeper than {MaxDepth} levels" : "the value is not JSON in UTF-8");
-        }
-    }
-
-    private static bool IsTooDeep(ReadOnlySpan<byte> json)
-    {
-        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = MaxDepth + 1 });
-        try
-        {
-            while (reader.Read())
-            {
-                var opensLevel = reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray;
-                if (opensLevel && reader.CurrentDepth == MaxDepth) return true;
-            }
-            return false;
-        }
-        catch (JsonException)
-        {
-            return false;
-        }
-    }
+    public static FieldTerms Of(IndexDeclaration index, ReadOnlyMemory<byte> value, int maxTerms = MaxTerms) =>
+        JsonFields.Read(
+            value, (index, maxTerms), static (root, asked) => Of(asked.index, root, asked.maxTerms),
+            static fault => new FieldTerms([], Fault: fault));
 
     /// <summary>Encodes a sort field or a bound.</summary>
     /// <param name="readsHourOffsets">See <see cref="IndexDeclaration.ReadsHourOffsets"/>. A bound always may.</param>
@@ -100,46 +69,26 @@ internal sealed record FieldTerms(FieldTerm[] Terms, string Sort = "", string? F
 
     private static FieldTerms Of(IndexDeclaration index, JsonElement root, int maxTerms)
     {
-        var fields = Find(root, index.Path).Take(maxTerms + 1).ToArray();
-        FieldTerm[] terms =
-        [
-            .. from field in fields.Take(maxTerms)
-               where field.ValueKind != JsonValueKind.Object
-               let term = FieldTerm.Of(index, TextOf(field))
-               select field.ValueKind == JsonValueKind.Number ? term with { Text = null } : term,
-        ];
-        var fault = fields.Length > maxTerms ? $"{index.Path} has more than {maxTerms} terms"
-            : terms.Length < fields.Length ? $"{index.Path} is an object" : null;
-        var found = new FieldTerms(terms, Fault: fault) { HasMoreTerms = fields.Length > maxTerms };
-        if (terms.Length == 0 || index.SortPath is null
-            || Find(root, index.SortPath).Take(2).ToArray() is not [_, ..] sorts)
+        var fields = JsonFields.Find(root, index.Path, maxTerms + 1);
+        var terms = new List<FieldTerm>(fields.Count);
+        foreach (var field in CollectionsMarshal.AsSpan(fields)[..Math.Min(fields.Count, maxTerms)])
+        {
+            if (field.ValueKind == JsonValueKind.Object) continue;
+            var term = FieldTerm.Of(index, JsonFields.TextOf(field));
+            terms.Add(field.ValueKind == JsonValueKind.Number ? term with { Text = null } : term);
+        }
+        var fault = fields.Count > maxTerms ? $"{index.Path} has more than {maxTerms} terms"
+            : terms.Count < fields.Count ? $"{index.Path} is an object" : null;
+        var found = new FieldTerms([.. terms], Fault: fault) { HasMoreTerms = fields.Count > maxTerms };
+        if (terms.Count == 0 || index.SortPath is null || JsonFields.Find(root, index.SortPath, max: 2) is not [_, ..] sorts)
             return found;
         if (sorts is not [{ ValueKind: not JsonValueKind.Object } only]
-            || EncodeSort(index.SortType, TextOf(only), index.ReadsHourOffsets) is not { } sort)
+            || EncodeSort(index.SortType, JsonFields.TextOf(only), index.ReadsHourOffsets) is not { } sort)
             return found with { Fault = $"{index.SortPath} is not {Expected(index.SortType)}", HasUnreadableSort = true };
-        return SortKeyFormat.Join([Encoding.UTF8.GetBytes(sort)]).Length > MaxSortBytes
+        return SortKeyFormat.EscapedLength(Encoding.UTF8.GetBytes(sort)) > MaxSortBytes
             ? found with { Fault = $"{index.SortPath} is longer than {MaxSortBytes} bytes", HasUnreadableSort = true }
             : found with { Sort = sort };
     }
-
-    private static string TextOf(JsonElement field) =>
-        field.ValueKind == JsonValueKind.String ? field.GetString()! : field.GetRawText();
-
-    // As in an import, a number selects one element of an array, and a field's own name may contain dots.
-    private static IEnumerable<JsonElement> Find(JsonElement json, string path) => json.ValueKind switch
-    {
-        JsonValueKind.Null => [],
-        JsonValueKind.Array when path.Split('.', 2) is var parts
-            && int.TryParse(parts[0], NumberStyles.None, null, out var at) =>
-            at < json.GetArrayLength() ? Find(json[at], parts is [_, var rest] ? rest : "") : [],
-        JsonValueKind.Array => json.EnumerateArray().SelectMany(element => Find(element, path)),
-        _ when path == "" => [json],
-        JsonValueKind.Object when !path.Contains('.') => json.TryGetProperty(path, out var field) ? Find(field, "") : [],
-        JsonValueKind.Object => Enumerable.Range(1, path.Length).Where(end => end == path.Length || path[end] == '.')
-            .SelectMany(end =>
-                json.TryGetProperty(path.AsSpan(0, end), out var child) ? Find(child, path[end..].TrimStart('.')) : []),
-        _ => [],
-    };
 
     // Python and SQL put a space before the time, and Go and Java write nine digits of a second.
     private static DateTimeOffset? ParseTime(string text, bool readsHourOffsets)

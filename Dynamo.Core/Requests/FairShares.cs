@@ -23,15 +23,15 @@ internal sealed class FairShares<TParty>
         return others > 0 && own < Math.Max(1, limit / (others + 1)) && Total < limit + Math.Max(1, limit / 10);
     }
 
-    public void Began(TParty party)
+    public void Began(TParty party, int weight = 1)
     {
-        CollectionsMarshal.GetValueRefOrAddDefault(_inFlight, party, out _)++;
-        Total++;
+        CollectionsMarshal.GetValueRefOrAddDefault(_inFlight, party, out _) += weight;
+        Total += weight;
     }
 
-    public void Ended(TParty party)
+    public void Ended(TParty party, int weight = 1)
     {
-        if (--CollectionsMarshal.GetValueRefOrAddDefault(_inFlight, party, out _) <= 0) _inFlight.Remove(party);
-        Total--;
+        if ((CollectionsMarshal.GetValueRefOrAddDefault(_inFlight, party, out _) -= weight) <= 0) _inFlight.Remove(party);
+        Total -= weight;
     }
 }

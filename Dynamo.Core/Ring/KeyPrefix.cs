@@ -10,5 +10,7 @@ internal sealed class KeyPrefix
 
     public byte[] OfItems { get; }
 
-    public bool Matches(StorageKey key) => key.Encoded.AsSpan().StartsWith(key.IsItem ? OfItems : Plain);
+    public bool Matches(StorageKey key) => Matches(key.Encoded);
+
+    public bool Matches(ReadOnlySpan<byte> encoded) => encoded.StartsWith(encoded[0] >= ItemFormat.Flag ? OfItems : Plain);
 }

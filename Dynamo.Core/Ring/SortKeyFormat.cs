@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Dynamo.Core.Ring;
@@ -12,6 +11,7 @@ internal static partial class SortKeyFormat
     public const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss.fffffff'Z'";
 
     private const int MaxExponent = 499;
+    private const int EscapeDigits = 2;
     private const string Zero = "o";
 
     // The separator sorts below the escape, and the escape below every byte that stands for itself.
@@ -20,6 +20,8 @@ internal static partial class SortKeyFormat
     /// <returns>Null: the text is no number, or its exponent is out of range.</returns>
     public static string? EncodeNumber(string number)
     {
+        // Most terms of an index are words, which need no pattern.
+        if (number is not [(>= '0' and <= '9') or '+' or '-' or '.', ..]) return null;
         if (Number().Match(number) is not { Success: true, Groups: var parts }) return null;
         var all = parts["whole"].Value + parts["fraction"].Value;
         var digits = all.TrimStart('0');
@@ -45,46 +47,66 @@ internal static partial class SortKeyFormat
     public static string EncodeTime(DateTimeOffset time) =>
         time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
 
-    public static byte[] Join(IEnumerable<ReadOnlyMemory<byte>> parts)
+    public static byte[] Join(ReadOnlySpan<ReadOnlyMemory<byte>> parts)
     {
-        var joined = new List<byte>();
-        foreach (var (index, part) in parts.Index())
+        var length = Math.Max(0, parts.Length - 1);
+        foreach (var part in parts) length += EscapedLength(part.Span);
+        var joined = new byte[length];
+        var at = 0;
+        for (var index = 0; index < parts.Length; index++)
         {
-            if (index > 0) joined.Add(Separator);
-            foreach (var next in part.Span)
+            if (index > 0) joined[at++] = Separator;
+            foreach (var next in parts[index].Span)
             {
-                if (next > Escape) joined.Add(next);
-                else joined.AddRange([Escape, .. Encoding.ASCII.GetBytes($"{next:X2}")]);
+                joined[at++] = next > Escape ? next : Escape;
+                if (next > Escape) continue;
+                Convert.TryToHexString([next], joined.AsSpan(at), out var digits);
+                at += digits;
             }
         }
-        return [.. joined];
+        return joined;
     }
 
-    public static IEnumerable<byte[]> Split(ReadOnlySpan<byte> tuple)
+    /// <summary>The length of a part within a tuple.</summary>
+    public static int EscapedLength(ReadOnlySpan<byte> part)
     {
-        List<List<byte>> parts = [[]];
-        for (var at = 0; at < tuple.Length; at++)
+        var length = part.Length;
+        foreach (var next in part) length += next > Escape ? 0 : EscapeDigits;
+        return length;
+    }
+
+    /// <returns>Null: an escape is malformed.</returns>
+    public static List<byte[]>? TrySplit(ReadOnlySpan<byte> tuple)
+    {
+        List<byte[]> parts = [];
+        foreach (var range in tuple.Split(Separator))
         {
-            if (tuple[at] == Separator) parts.Add([]);
-            else if (tuple[at] != Escape) parts[^1].Add(tuple[at]);
-            else if ((at += 2) >= tuple.Length) throw new FormatException("the sort key ends within an escape");
-            else parts[^1].Add(
-                byte.Parse(tuple.Slice(at - 1, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture));
+            if (Unescape(tuple[range]) is not { } part) return null;
+            parts.Add(part);
         }
-        return parts.Select(part => part.ToArray());
+        return parts;
     }
 
     /// <returns>Null: no separator ends the first part, or the part is malformed.</returns>
-    public static byte[]? FirstOfSeveral(ReadOnlySpan<byte> tuple)
+    public static byte[]? FirstOfSeveral(ReadOnlySpan<byte> tuple) =>
+        tuple.IndexOf(Separator) is >= 0 and var end ? Unescape(tuple[..end]) : null;
+
+    private static byte[]? Unescape(ReadOnlySpan<byte> escaped)
     {
-        try
+        if (!escaped.Contains(Escape)) return escaped.ToArray();
+        var part = new List<byte>(escaped.Length);
+        for (var at = 0; at < escaped.Length; at++)
         {
-            return tuple.IndexOf(Separator) is >= 0 and var end ? Split(tuple[..end]).Single() : null;
+            var next = escaped[at];
+            if (next == Escape)
+            {
+                if (at + EscapeDigits >= escaped.Length) return null;
+                if (!byte.TryParse(escaped.Slice(at + 1, EscapeDigits), NumberStyles.AllowHexSpecifier, null, out next)) return null;
+                at += EscapeDigits;
+            }
+            part.Add(next);
         }
-        catch (FormatException)
-        {
-            return null;
-        }
+        return [.. part];
     }
 
     private static string Complement(string digits) => string.Concat(digits.Select(digit => (char)('9' - digit + '0')));

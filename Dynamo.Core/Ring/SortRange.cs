@@ -30,6 +30,9 @@ internal sealed record SortRange(byte[] Lower, byte[]? Upper, bool IsDescending 
     public SortRange StartingWith(ReadOnlySpan<byte> prefix) => prefix.TrimEnd(byte.MaxValue) is [.. var head, var last]
         ? AtLeast(prefix).Below([.. head, (byte)(last + 1)]) : AtLeast(prefix);
 
+    /// <summary>The part that ends with a sort key in the query's direction.</summary>
+    public SortRange UpTo(ReadOnlySpan<byte> sortKey) => IsDescending ? AtLeast(sortKey) : AtMost(sortKey);
+
     /// <summary>The part that follows a sort key in the query's direction.</summary>
     public SortRange Past(ReadOnlySpan<byte> sortKey) => IsDescending ? Below(sortKey) : Above(sortKey);
 }

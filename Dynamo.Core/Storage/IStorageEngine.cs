@@ -132,6 +132,13 @@ internal interface IStorageEngine : IDisposable
     /// <inheritdoc cref="Find" path="/returns"/>
     ulong? FindDigest(RecordKey key) => Find(key)?.Digest(key.Key);
 
+    /// <summary>Like <see cref="Read"/> of an own record, for a caller that does not decode it.</summary>
+    EncodedRecord ReadEncoded(StorageKey key);
+
+    /// <summary>Like <see cref="ReadEncoded"/>, but never waits for a disk.</summary>
+    /// <returns>False: the record is not in memory.</returns>
+    bool TryFindEncoded(StorageKey key, out EncodedRecord record);
+
     /// <summary>Counts the reads of gets, to which compactions yield as they do to writes. Cheap.</summary>
     void NoteReads(int count)
     {
@@ -226,6 +233,10 @@ internal interface IStorageEngine : IDisposable
     /// <param name="item">Any item of the collection.</param>
     /// <remarks>Reads only the name index, so an item may have no record.</remarks>
     IReadOnlyList<StorageKey> ListItems(StorageKey item, SortRange range, int max);
+
+    /// <summary>Like <see cref="ListItems"/>, but never waits for a disk.</summary>
+    /// <returns>Null: the names are not in memory.</returns>
+    IReadOnlyList<StorageKey>? FindItems(StorageKey item, SortRange range, int max);
 
     /// <summary>One live key of each bucket in a range, in scan order. A short page is the last.</summary>
     /// <remarks>The work is bounded: a page that ends with an entry that is not live continues after that entry.</remarks>

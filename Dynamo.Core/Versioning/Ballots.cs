@@ -25,6 +25,8 @@ internal static class Ballots
     /// <summary>The highest ballot that has proposed; 0: none.</summary>
     public static long Accepted(this VersionSet set) => set.Clock.CountOf(AcceptedTenure);
 
+    public static bool IsReserved(Tenure tenure) => tenure == PromisedTenure || tenure == AcceptedTenure;
+
     public static bool IsProposal(Dot dot) => dot.Tenure == AcceptedTenure;
 
     public static bool HasProposal(this VersionSet set) => ProposalOf(set) is not null;
@@ -35,7 +37,7 @@ internal static class Ballots
     public static CausalContext WithoutBallots(this CausalContext clock)
     {
         if (clock.CountOf(PromisedTenure) == 0) return clock;
-        var vector = clock.Vector.RemoveAll(entry => entry.Tenure == PromisedTenure || entry.Tenure == AcceptedTenure);
+        var vector = clock.Vector.RemoveAll(entry => IsReserved(entry.Tenure));
         return CausalContext.OfSorted(vector, clock.Cloud);
     }
 

@@ -14,7 +14,7 @@ internal sealed class BadContextException(string message) : Exception(message);
 /// context, and 8 bytes of a keyed hash over both and the key under the cluster's secret. A forged or truncated context,
 /// or one of another key or cluster, is refused, so that it cannot replace writes that its bearer never saw.
 /// </summary>
-/// <remarks>Not thread-safe: it reuses its seal and its buffer.</remarks>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class ContextToken(ReadOnlySpan<byte> clusterSecret)
 {
     private const byte Form = 3;
@@ -22,21 +22,24 @@ internal sealed class ContextToken(ReadOnlySpan<byte> clusterSecret)
     private const int TagBytes = 8;
 
     private readonly SipSeal _seal = new(clusterSecret);
-    private readonly ByteWriter _written = new();
 
     public byte[] Seal(CausalContext context, StorageKey key) => Seal(context, key, []);
 
     internal byte[] Seal(CausalContext context, StorageKey key, ImmutableArray<UpdateLog.Entry> unsettled)
     {
-        _written.Clear();
         // A round that changes nothing must keep the key's ETag.
         context = context.WithoutBallots();
-        VersionCodec.Write(_written, context, UnsettledUpdates.Encode(context, unsettled));
-        var token = new byte[1 + _written.Length + TagBytes];
-        token[0] = Form;
-        _written.Written.CopyTo(token.AsSpan(1));
-        _seal.Write(token.AsSpan(..^TagBytes), key, token.AsSpan(^TagBytes));
-        return token;
+        var token = Begin();
+        VersionCodec.Write(token, context, UnsettledUpdates.Encode(context, unsettled));
+        return End(token, key).ToArray();
+    }
+
+    /// <returns>Valid until this thread's next use of a <see cref="VersionCodec.Scratch"/>.</returns>
+    internal ReadOnlySpan<byte> Seal(in PlainRecord record, StorageKey key)
+    {
+        var token = Begin();
+        record.WriteClock(token);
+        return End(token, key);
     }
 
     /// <exception cref="BadContextException">The bytes are not a context that <see cref="Seal(CausalContext, StorageKey)"/> made for this key and secret.</exception>
@@ -62,6 +65,21 @@ internal sealed class ContextToken(ReadOnlySpan<byte> clusterSecret)
     /// <exception cref="BadContextException">The bytes are not a context.</exception>
     public static CausalContext Peek(ReadOnlyMemory<byte> token) =>
         token.Length <= TagBytes ? CausalContext.Empty : Read(token[..^TagBytes], out _);
+
+    private static ByteWriter Begin()
+    {
+        var token = VersionCodec.Scratch();
+        token.Byte(Form);
+        return token;
+    }
+
+    private ReadOnlySpan<byte> End(ByteWriter token, StorageKey key)
+    {
+        Span<byte> tag = stackalloc byte[TagBytes];
+        _seal.Write(token.Written, key, tag);
+        token.Append(tag);
+        return token.Written;
+    }
 
     private static void CheckForm(ReadOnlySpan<byte> body)
     {

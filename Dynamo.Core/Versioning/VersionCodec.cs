@@ -15,7 +15,7 @@ internal static class VersionCodec
     private static ByteWriter? t_scratch;
 
     [Flags]
-    private enum SiblingFlags : byte
+    internal enum SiblingFlags : byte
     {
         None = 0,
         Tombstone = 1,

@@ -35,6 +35,9 @@ internal sealed class ByteWriter
         _apart.Clear();
     }
 
+    /// <summary>Takes back all that was written after an earlier <see cref="Length"/>.</summary>
+    public void Truncate(int length) => _length = length;
+
     public byte[] ToArray() => Written.ToArray();
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -14,6 +14,7 @@ internal static class MessageRights
         GetRequest get => rights.WhyNot(AccessRight.Read, get.Key),
         PutRequest put => rights.WhyNot(AccessRight.Write, put.Key),
         QueryRequest query => rights.WhyNot(AccessRight.Read, query.Key),
+        GetPageRequest page => rights.WhyNot(AccessRight.Read, page.Keys),
         RemoteWait wait => rights.WhyNot(AccessRight.Write, wait.Key),
         // Their responses are redacted.
         ListRequest { Bucket: "" } or DirectoryRequest or LinkReportRequest => null,
@@ -43,6 +44,10 @@ internal static class MessageRights
 
     private static string? WhyNot(this Rights rights, AccessRight right, StorageKey key) =>
         rights.WhyNot(right, key.Bucket, key.Key);
+
+    // In the bucket of index entries, each key has the rights of its own indexed bucket.
+    private static string? WhyNot(this Rights rights, AccessRight right, IEnumerable<StorageKey> keys) =>
+        keys.Select(key => rights.WhyNot(right, key)).FirstOrDefault(reason => reason is not null);
 
     private static ClientReplies RedactPages(ClientReplies batch, Rights rights)
     {

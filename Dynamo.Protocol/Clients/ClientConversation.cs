@@ -35,6 +35,9 @@ internal abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides 
     /// <summary>The client refuses the request if it knows the bucket as last-write-wins. The flag is not sent.</summary>
     internal bool RequiresSiblings { get; init; }
 
+    /// <summary>What the request counts for in a node's limit of requests in flight.</summary>
+    internal virtual int Weight => 1;
+
     /// <summary>Empty for a listing of all buckets.</summary>
     internal string BucketName => (this as ListRequest)?.Bucket ?? Key.Bucket;
 
@@ -166,6 +169,19 @@ internal sealed record GetReply(long Id, ImmutableArray<ReadOnlyMemory<byte>> Va
 
     /// <summary>A majority of the primaries holds this state. Set only if the request asked for a settled read.</summary>
     internal bool IsSettled { get; init; }
+
+    /// <summary>The reply for a set that was read outside a get.</summary>
+    /// <param name="isSettled">Every later read meets a replica that has the set's updates.</param>
+    public static GetReply Of(StorageKey key, Outcome.Found found, bool isSettled, ContextToken tokens, long nowMs)
+    {
+        var set = found.Merged.Committed();
+        var unsettled = isSettled || set.Updates.IsEmpty ? [] : UnsettledUpdates.Of(set, _ => false);
+        return new(0, found.Values(nowMs), set.IsEmpty ? [] : tokens.Seal(set.Clock, key, unsettled), found.Answered)
+        {
+            Data = found.Data(nowMs),
+            Metadata = ReadMetadata.Of(set, nowMs),
+        };
+    }
 }
 
 /// <param name="W">The number of nodes needed.</param>

@@ -11,7 +11,7 @@ namespace Dynamo.Protocol;
 internal static class ReplyCodec
 {
     private const byte Got = 1, Done = 2, GotPart = 4, GotData = 5, DoneOnTerms = 6, Listed = 8;
-    private const byte FailedWithCode = 10, Queried = 12;
+    private const byte FailedWithCode = 10, Queried = 12, GotPage = 14;
 
     // Prefix of a get's reply.
     private const byte WithMetadata = 9;
@@ -21,6 +21,9 @@ internal static class ReplyCodec
 
     // Prefix of a get's reply, before its metadata.
     private const byte Settled = 13;
+
+    // All numbers and lengths around the rows of a page.
+    private const int MaxFrameBytes = 48;
 
     public static void Write(ByteWriter to, ClientReplies replies)
     {
@@ -51,11 +54,8 @@ internal static class ReplyCodec
             case GetReply got:
                 if (got.IsSettled) to.Byte(Settled);
                 if (got.Metadata is { } metadata) Write(to, metadata);
-                to.Byte(!got.Data.IsEmpty ? GotData : got.HasMore ? GotPart : Got);
-                to.Count(got.Id);
-                to.Count(got.Answered);
-                to.Bytes(got.Context.Span);
-                to.Count(got.Values.Length);
+                var kind = !got.Data.IsEmpty ? GotData : got.HasMore ? GotPart : Got;
+                BeginGot(to, kind, got.Id, got.Answered, got.Context.Span, got.Values.Length);
                 foreach (var value in got.Values) to.Value(value);
                 if (got.Data.IsEmpty) break;
                 to.Bool(got.HasMore);
@@ -83,18 +83,109 @@ internal static class ReplyCodec
                 if (listed.Next is { } next) RequestCodec.Write(to, next);
                 break;
             case QueryReply page:
-                to.Byte(Queried);
-                to.Count(page.Id);
-                to.List(page.Items, item =>
+                BeginQueried(to, page.Id, page.Items.Length);
+                foreach (var item in page.Items)
                 {
                     to.Bytes(item.SortKey.Span);
                     to.Nullable(item.Got, WriteReply);
-                });
-                to.Bytes(page.ScannedTo.Span);
-                to.Count(page.R);
+                }
+                EndQueried(to, page.ScannedTo.Span, page.R);
                 break;
+            case GetPageReply page:
+                BeginGotPage(to, page.Id, page.Gots.Length);
+                foreach (var row in page.Gots) to.Nullable(row, WriteReply);
+                break;
+            case EncodedReply encoded: to.Append(encoded.Bytes.Span); break;
             case RequestFailed failed: Write(to, failed); break;
         }
+    }
+
+    /// <summary>A <see cref="QueryReply"/> whose items are encoded already: each is a sort key and a row.</summary>
+    public static EncodedReply EncodeQueried(long id, int count, ReadOnlySpan<byte> items, ReadOnlySpan<byte> scannedTo, int r)
+    {
+        var to = new ByteWriter(MaxFrameBytes + items.Length + scannedTo.Length);
+        BeginQueried(to, id, count);
+        to.Append(items);
+        EndQueried(to, scannedTo, r);
+        return new(id, to.WrittenMemory);
+    }
+
+    /// <summary>A <see cref="GetPageReply"/> whose rows are encoded already.</summary>
+    public static EncodedReply EncodeGotPage(long id, int count, ReadOnlySpan<byte> rows)
+    {
+        var to = new ByteWriter(MaxFrameBytes + rows.Length);
+        BeginGotPage(to, id, count);
+        to.Append(rows);
+        return new(id, to.WrittenMemory);
+    }
+
+    /// <summary>For a reply that has not crossed the network.</summary>
+    public static ClientReply Decode(EncodedReply encoded)
+    {
+        var from = new ByteReader(encoded.Bytes);
+        var receipts = default(ReceiptReader);
+        return ReadReply(ref from, ref receipts);
+    }
+
+    /// <summary>Writes the same bytes as <see cref="WriteReply"/> does for the <see cref="GetReply"/> of a live record.</summary>
+    public static void WriteGot(ByteWriter to, in PlainRecord record, ReadOnlySpan<byte> context, RowWriter format)
+    {
+        if (!format.IsContextOnly)
+        {
+            if (format.IsSettled) to.Byte(Settled);
+            WriteMetadata(to, record, format.NowMs);
+        }
+        BeginGot(to, Got, id: 0, format.Answered, context, values: format.IsContextOnly ? 0 : 1);
+        if (!format.IsContextOnly) to.Bytes(record.Value);
+    }
+
+    private static void BeginGot(ByteWriter to, byte kind, long id, int answered, ReadOnlySpan<byte> context, int values)
+    {
+        to.Byte(kind);
+        to.Count(id);
+        to.Count(answered);
+        to.Bytes(context);
+        to.Count(values);
+    }
+
+    private static void WriteMetadata(ByteWriter to, in PlainRecord record, long nowMs)
+    {
+        if (record is { Content.IsEmpty: true, ExpiresMs: 0 })
+        {
+            Write(to, ReadMetadata.None);
+            return;
+        }
+        BeginMetadata(to, dataTtlMs: 0, values: 1);
+        if (record.Content.IsEmpty) ContentHeaders.Write(to, null);
+        else to.Append(record.Content);
+        to.Count(record.ExpiresMs == 0 ? 0 : record.ExpiresMs - nowMs);
+    }
+
+    private static void BeginMetadata(ByteWriter to, long dataTtlMs, int values)
+    {
+        to.Byte(WithMetadata);
+        to.Count(dataTtlMs);
+        to.Count(values);
+    }
+
+    private static void BeginQueried(ByteWriter to, long id, int items)
+    {
+        to.Byte(Queried);
+        to.Count(id);
+        to.Count(items);
+    }
+
+    private static void EndQueried(ByteWriter to, ReadOnlySpan<byte> scannedTo, int r)
+    {
+        to.Bytes(scannedTo);
+        to.Count(r);
+    }
+
+    private static void BeginGotPage(ByteWriter to, long id, int rows)
+    {
+        to.Byte(GotPage);
+        to.Count(id);
+        to.Count(rows);
     }
 
     private static ClientReply ReadReply(ref ByteReader from, ref ReceiptReader receipts)
@@ -119,6 +210,7 @@ internal static class ReplyCodec
             case Queried:
                 var items = from.List(2, static (ref item) => new QueriedItem(item.Bytes(), item.Nullable(ReadGot)));
                 return new QueryReply(id, items, from.Bytes(), from.Int());
+            case GotPage: return new GetPageReply(id, from.List(1, static (ref row) => row.Nullable(ReadGot)));
             case FailedWithCode: return ReadFailure(ref from, id);
             default:
                 throw new MalformedBytesException($"unknown reply kind {kind}");
@@ -129,10 +221,10 @@ internal static class ReplyCodec
     {
         var answered = from.Int();
         var context = from.Bytes();
-        var values = ImmutableArray.CreateBuilder<ReadOnlyMemory<byte>>(from.ListLength());
-        while (values.Count < values.Capacity) values.Add(from.Bytes());
+        var values = Arrays.New(from.ListLength(), out Span<ReadOnlyMemory<byte>> places);
+        foreach (ref var place in places) place = from.Bytes();
         var hasMore = kind == GotPart || (kind == GotData && from.Bool());
-        var got = new GetReply(id, values.MoveToImmutable(), context, answered, hasMore) { Metadata = metadata };
+        var got = new GetReply(id, values, context, answered, hasMore) { Metadata = metadata };
         return kind == GotData ? got with { Data = ReadData(ref from) } : got;
     }
 
@@ -178,9 +270,7 @@ internal static class ReplyCodec
 
     private static void Write(ByteWriter to, ReadMetadata metadata)
     {
-        to.Byte(WithMetadata);
-        to.Count(metadata.DataTtlMs);
-        to.Count(metadata.Values.Length);
+        BeginMetadata(to, metadata.DataTtlMs, metadata.Values.Length);
         foreach (var value in metadata.Values)
         {
             ContentHeaders.Write(to, value.Content);

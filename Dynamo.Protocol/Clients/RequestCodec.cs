@@ -26,6 +26,9 @@ internal static class RequestCodec
     // A prefix, after that of a trace.
     private const byte RequiresLinearizable = 14;
 
+    // From feature level 0.16.0.
+    private const byte GetPage = 15;
+
     // A flag in the kind, which is always set. The two bits below it hold StaleReads.
     private const byte WantsCodes = 0x80;
     private const int StaleShift = 5, KindMask = (1 << StaleShift) - 1;
@@ -75,6 +78,13 @@ internal static class RequestCodec
         }
         if (request.RequiresLinearizable) to.Byte(RequiresLinearizable);
         var flags = WantsCodes | ((int)request.Stale << StaleShift);
+        if (request is GetPageRequest gets)
+        {
+            to.Byte((byte)(flags | GetPage));
+            to.Count(gets.Id);
+            PageCodec.Write(to, gets);
+            return;
+        }
         if (request is ListRequest list)
         {
             to.Byte((byte)(flags | (list.SpansBuckets ? ListAll : List)));
@@ -165,10 +175,11 @@ internal static class RequestCodec
     private static ClientRequest ReadRequest(ref ByteReader from, byte flagged)
     {
         var (kind, stale) = (flagged & KindMask, (StaleReads)((flagged & ~WantsCodes) >> StaleShift));
-        if (kind is not ((>= Get and <= PutOnTerms) or GetContext or (>= List and <= GetForwarded))
+        if (kind is not ((>= Get and <= PutOnTerms) or GetContext or (>= List and <= GetForwarded) or GetPage)
             || stale > (kind is Get or List or Query or GetQueried ? StaleReads.Allowed : StaleReads.Never))
             throw new MalformedBytesException($"unknown request kind {flagged}");
         var id = from.Count();
+        if (kind == GetPage) return PageCodec.ReadGets(ref from, id);
         if (kind is List or ListAll)
             return new ListRequest(
                 id, ReadPlace(ref from), from.Text(), from.Bytes(), from.Int(), ReadQuorum(ref from), from.Int())
@@ -222,7 +233,7 @@ internal static class RequestCodec
     }
 
     // One byte for the common request that overrides nothing.
-    private static void Write(ByteWriter to, QuorumOverrides asked)
+    public static void Write(ByteWriter to, QuorumOverrides asked)
     {
         to.Bool(!asked.IsNone);
         if (asked.IsNone) return;
@@ -234,7 +245,7 @@ internal static class RequestCodec
         to.MaybeCount(asked.DW);
     }
 
-    private static QuorumOverrides ReadQuorum(ref ByteReader from)
+    public static QuorumOverrides ReadQuorum(ref ByteReader from)
     {
         if (!from.Bool()) return QuorumOverrides.None;
         var asked = new QuorumOverrides(

@@ -35,6 +35,8 @@ internal static class CodecRegistry
         Form.Of<StoreRequest>("R20.1", StampCodec.Write, StampCodec.Read),
         Form.Of<StepBatch>("R21.1", RoundCodec.Write, RoundCodec.ReadSteps),
         Form.Of<Votes>("R22.1", RoundCodec.Write, RoundCodec.ReadVotes),
+        Form.Of<ProofBatch>("R23.1", ProofCodec.Write, ProofCodec.ReadBatch),
+        Form.Of<ProofVerdicts>("R24.1", ProofCodec.Write, ProofCodec.ReadVerdicts),
         Form.Of<Heartbeat>("G1.2", GossipCodec.Write, GossipCodec.ReadHeartbeat),
         Form.Of<GossipSyn>("G2.2", GossipCodec.Write, GossipCodec.ReadSyn),
         Form.Of<GossipAck>("G3.2", GossipCodec.Write, GossipCodec.ReadAck),

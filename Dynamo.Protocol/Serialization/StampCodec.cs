@@ -10,7 +10,7 @@ internal static class StampCodec
     private static readonly Type[] Kinds =
     [
         typeof(ReadBatch), typeof(WriteBatch), typeof(SliceRequest), typeof(KeysRequest), typeof(ItemsRequest),
-        typeof(ChunkRequest), typeof(StepBatch),
+        typeof(ChunkRequest), typeof(StepBatch), typeof(ProofBatch),
     ];
 
     public static void Write(ByteWriter to, StoreRequest request)

@@ -44,7 +44,10 @@ internal readonly record struct MemoryBudget(long Bytes)
     /// <summary>Disk space for the compactions that run beside the first. RocksDB keeps a quarter of its threads for flushes.</summary>
     public long ParallelReserveBytes => (BackgroundJobs - Math.Max(1, BackgroundJobs / 4) - 1) * CompactionBytes;
 
-    public long BlockCacheBytes => Spare / (IsGuest ? 8 : 12);
+    public long BlockCacheBytes => (Spare / (IsGuest ? 8 : 12)) - NameCacheBytes;
+
+    /// <summary>Taken from the block cache, where the same names would be otherwise.</summary>
+    public long NameCacheBytes => Spare / 96;
 
     /// <summary>Capped, because the write-ahead log grows with it and is replayed after a crash.</summary>
     public long WriteBufferBytes => Math.Min(Spare / 5, 3 * MaxFileBytes);
@@ -53,7 +56,7 @@ internal readonly record struct MemoryBudget(long Bytes)
     public long DigestCacheBytes => Math.Clamp(64 << 20, Spare / 32, Spare / 16);
 
     /// <summary>What the other caches leave, because a cached record saves far more work than a cached block.</summary>
-    public long RecordCacheBytes => CacheBytes - BlockCacheBytes - DigestCacheBytes;
+    public long RecordCacheBytes => CacheBytes - BlockCacheBytes - NameCacheBytes - DigestCacheBytes;
 
     /// <summary>Disk reads in flight. Each holds a thread and a record.</summary>
     public int ReadThreads => (int)Math.Clamp(Bytes >> 24, 8, 64);
@@ -73,7 +76,7 @@ internal readonly record struct MemoryBudget(long Bytes)
 
     private long MaxFileBytes => Math.Clamp(DiskBytes / 80, 1 << 20, 64 << 20);
 
-    // All three caches. In a small budget they take their quarter although the rest could need more.
+    // All caches. In a small budget they take their quarter although the rest could need more.
     private long CacheBytes => IsGuest ? Spare / 4 : Math.Max(Spare / 4, Bytes - OtherBytes);
 
     // Requests count twice, because the collector lets the heap grow to twice its live bytes.

@@ -19,6 +19,7 @@ internal sealed class GroupCommit
 {
     private readonly IBackend _backend;
     private readonly RecordCache? _cache;
+    private readonly NameCache? _names;
     private readonly StoreOptions _options;
     private readonly Transaction _transaction;
     private readonly Repairer _repairer;
@@ -34,9 +35,9 @@ internal sealed class GroupCommit
     private bool _owesCopyMark;
     private long _began;
 
-    public GroupCommit(IBackend backend, RecordCache? cache, StoreOptions options)
+    public GroupCommit(IBackend backend, RecordCache? cache, NameCache? names, StoreOptions options)
     {
-        (_backend, _cache, _options) = (backend, cache, options);
+        (_backend, _cache, _names, _options) = (backend, cache, names, options);
         _transaction = new Transaction(backend, cache, options);
         _state = StoreState.Read(backend) ?? new StoreState(options.Owner);
         Queue = new CommitQueue(options);
@@ -195,6 +196,7 @@ internal sealed class GroupCommit
     private void Write(Committed commit)
     {
         Changes.Mark(_transaction.Batch);
+        _names?.BeginCommit(_transaction.Batch);
         // A gap shows before the records in it go.
         if (_transaction.State.Gaps.Generation > _state.Gaps.Generation)
             _state = _state with { Gaps = _transaction.State.Gaps };
@@ -215,6 +217,7 @@ internal sealed class GroupCommit
                 + $"writes as {_transaction.State.Id} and refills");
         }
         _transaction.UpdateCache();
+        _names?.EndCommit();
         _state = _transaction.State;
         if (_state.IsUnsynced) _options.Witness?.Last = (_state.Id, _state.Commits);
         _observer?.Invoke(commit);
@@ -235,7 +238,7 @@ internal sealed class GroupCommit
         catch (StoreException e)
         {
             // The files may have been refused.
-            _cache?.Clear();
+            ClearCaches();
             Fail(e);
             return;
         }
@@ -249,7 +252,7 @@ internal sealed class GroupCommit
     private void Adopt(StoreState stored)
     {
         var known = _state.Commits;
-        _cache?.Clear();
+        ClearCaches();
         if (stored.Commits < known)
         {
             _options.Log($"the disk has lost the last {known - stored.Commits} commits; the node's peers refill them");
@@ -292,6 +295,12 @@ internal sealed class GroupCommit
         if (_failure is null) _options.Log($"the store refuses writes until it has recovered: {cause.Message}");
         _failure = new StoreException(cause.Message, cause) { IsOfDisk = true };
         Queue.Refuse(_failure);
+    }
+
+    private void ClearCaches()
+    {
+        _cache?.Clear();
+        _names?.Clear();
     }
 
     private void FailJobs(Exception failure) => _jobs.ForEach(job => job.Failure ??= failure);

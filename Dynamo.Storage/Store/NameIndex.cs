@@ -16,7 +16,8 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     private const long RowsPerLookup = 4;
 
     // A scan of the summaries across slices begins after a few matches. It gets more rows for each further one.
-    private const int FirstCredit = 64, CreditPerMatch = 16, MaxCredit = 256;
+    private const int FirstCredit = 96, CreditPerMatch = 32, MaxCredit = 512;
+    private const int MinMatchesToScanOn = 4;
 
     private const int MaxVainSeeks = 8;
     private const long MaxSkippedSummaries = 32_000;
@@ -42,7 +43,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
         var (nextScan, scanInterval) = (0, 1);
         for (var slice = FirstSlice; slice <= RowKeys.SliceOf(_rest.Last) && page.Count < max; slice = NextSlice(slice))
         {
-            if (slice >= nextScan && page.Count >= MinMatchesToScan)
+            if (slice >= nextScan && page.Count >= MinMatchesToScanOn)
             {
                 var before = page.Count;
                 if (ScanWhileFrequent(slice, prefix, page, max) is not { } last) break;
@@ -144,14 +145,14 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     {
         StorageKey? last = null;
         var credit = FirstCredit;
-        ScanSummaries(slice, RowKeys.SliceOf(_rest.Last), summary =>
+        ScanSummaryRows(slice, RowKeys.SliceOf(_rest.Last), (key, value) =>
         {
-            if (prefix.Matches(summary.Key))
+            if (prefix.Matches(RowKeys.EncodedIn(key)))
             {
-                page.Add(summary);
+                page.Add(SummaryRow.Read(value).For(RowKeys.KeyIn(key)));
                 credit = Math.Min(credit + CreditPerMatch, MaxCredit);
             }
-            if (--credit == 0) last = summary.Key;
+            if (--credit == 0) last = RowKeys.KeyIn(key);
             return page.Count < max && credit > 0;
         });
         return last;
@@ -231,13 +232,16 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
             StorageKey.FromEncoded(name[RowKeys.SliceBytes..], new Token(BinaryPrimitives.ReadUInt64LittleEndian(value)))),
             isReversed);
 
+    private void ScanSummaries(int firstSlice, int lastSlice, Func<KeySummary, bool> visit) =>
+        ScanSummaryRows(firstSlice, lastSlice, (key, value) => visit(SummaryRow.Read(value).For(RowKeys.KeyIn(key))));
+
     // Damage ends the scan with an exception: a listing must not skip keys.
-    private void ScanSummaries(int firstSlice, int lastSlice, Func<KeySummary, bool> visit)
+    private void ScanSummaryRows(int firstSlice, int lastSlice, RowVisitor visit)
     {
         const ulong withinSlice = (1UL << RowKeys.SliceShift) - 1;
         var first = new Token(Math.Max(_rest.First.Value, (ulong)firstSlice << RowKeys.SliceShift));
         var last = new Token(Math.Min(_rest.Last.Value, ((ulong)lastSlice << RowKeys.SliceShift) | withinSlice));
         var (from, to) = RowKeys.Range(null, first, last, _rest.After);
-        rows.Scan(Table.Summaries, from, to, (key, value) => visit(SummaryRow.Read(value).For(RowKeys.KeyIn(key))));
+        rows.Scan(Table.Summaries, from, to, visit);
     }
 }

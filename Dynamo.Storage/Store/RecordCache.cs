@@ -1,4 +1,5 @@
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Storage.Cache;
 
@@ -34,6 +35,9 @@ internal sealed class RecordCache : IDisposable
 
     /// <inheritdoc cref="RecordCacheShard.Peek"/>
     public Record? Peek(StorageKey key) => ShardOf(key).Peek(key);
+
+    /// <inheritdoc cref="RecordCacheShard.TryFindEncoded"/>
+    public bool TryFindEncoded(StorageKey key, out EncodedRecord record) => ShardOf(key).TryFindEncoded(key, out record);
 
     public bool Has(StorageKey key) => ShardOf(key).Has(key);
 

@@ -1,4 +1,5 @@
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 using Dynamo.Storage.Cache;
@@ -30,6 +31,9 @@ internal sealed class RecordCacheShard(long recordBytes, long digestBytes) : IDi
 
     /// <summary>As <see cref="Find"/>, for a write. It counts as no read.</summary>
     public Record? Peek(StorageKey key) => Decode(key, isRead: false);
+
+    /// <summary>As <see cref="Find"/>, without decoding the record.</summary>
+    public bool TryFindEncoded(StorageKey key, out EncodedRecord record) => TryCopy(key, isRead: true, out record);
 
     public bool Has(StorageKey key)
     {
@@ -88,19 +92,21 @@ internal sealed class RecordCacheShard(long recordBytes, long digestBytes) : IDi
         }
     }
 
-    private Record? Decode(StorageKey key, bool isRead)
+    private Record? Decode(StorageKey key, bool isRead) =>
+        TryCopy(key, isRead, out var row) ? RecordRows.Decode(key, ByteReader.OfLent(row.Bytes), row.Digest) : null;
+
+    private bool TryCopy(StorageKey key, bool isRead, out EncodedRecord row)
     {
-        Span<byte> row = t_row ??= new byte[S3Fifo.MaxEntryBytes];
-        ulong digest;
+        var copy = t_row ??= new byte[S3Fifo.MaxEntryBytes];
+        row = default;
         lock (_lock)
         {
-            if (_isDisposed) return null;
+            if (_isDisposed) return false;
             var entry = isRead ? _records.Read(key) : _records.Peek(key);
-            if (!entry.Exists) return null;
-            row = row[..entry.Record.Length];
-            entry.Record.CopyTo(row);
-            digest = entry.Digest;
+            if (!entry.Exists) return false;
+            entry.Record.CopyTo(copy);
+            row = new(entry.Digest, copy.AsSpan(0, entry.Record.Length));
+            return true;
         }
-        return RecordRows.Decode(key, ByteReader.OfLent(row), digest);
     }
 }

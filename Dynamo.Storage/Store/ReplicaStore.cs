@@ -17,6 +17,7 @@ internal class ReplicaStore : IStorageEngine
     private readonly IBackend _backend;
     private readonly StoreOptions _options;
     private readonly RecordCache? _cache;
+    private readonly NameCache? _names;
     private readonly GroupCommit _writer;
     private readonly Compactor _compactor;
     private readonly ICommitDriver _driver;
@@ -31,7 +32,8 @@ internal class ReplicaStore : IStorageEngine
     {
         (_backend, _options) = (backend, options);
         if (options.CacheBytes > 0) _cache = new RecordCache(options.CacheBytes, options.DigestCacheBytes ?? options.CacheBytes);
-        _writer = new GroupCommit(backend, _cache, options);
+        if (options.NameCacheBytes > 0) _names = new NameCache(options.NameCacheBytes);
+        _writer = new GroupCommit(backend, _cache, _names, options);
         _compactor = new Compactor(backend, _writer, options.Log);
         Journal = new WriteJournal(backend, _writer, Exclusively);
         Feeds = new FeedIndexes(_backend, _writer, this, Exclusively);
@@ -120,6 +122,25 @@ internal class ReplicaStore : IStorageEngine
 
     public ulong? FindDigest(RecordKey key) => _options.IsDurable ? CacheOf(key)?.FindDigest(key.Key) : Digest(key);
 
+    public EncodedRecord ReadEncoded(StorageKey key)
+    {
+        if (_cache is null)
+        {
+            var row = _backend.GetRow(Table.Records, new RecordKey(key));
+            return new(RecordRows.Decode(key, new ByteReader(row)).Digest(key), row);
+        }
+        if (_cache.TryFindEncoded(key, out var cached)) return cached;
+        var (_, fill) = CacheFill.ReadRecord(_backend, _cache, key);
+        fill.Apply(CacheCause.Read);
+        return new(fill.Digest, fill.Row);
+    }
+
+    public bool TryFindEncoded(StorageKey key, out EncodedRecord record)
+    {
+        record = _options.IsDurable ? default : ReadEncoded(key);
+        return !_options.IsDurable || _cache?.TryFindEncoded(key, out record) == true;
+    }
+
     public void NoteReads(int count) => _compactor.NoteRequests(count);
 
     public bool HasSlowReads => _preloader is { IsDiskSlow: true };
@@ -159,8 +180,15 @@ internal class ReplicaStore : IStorageEngine
     public IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max) =>
         new NameIndex(_backend, range, _preloader).WithPrefix(prefix, max, HasItems);
 
-    public IReadOnlyList<StorageKey> ListItems(StorageKey item, SortRange range, int max) =>
-        new NameIndex(_backend, KeyRange.All).Items(item, range, max);
+    public IReadOnlyList<StorageKey> ListItems(StorageKey item, SortRange range, int max)
+    {
+        return _names is null ? Read() : _names.Find(item, range, max) ?? _names.Fill(item, range, max, Read);
+
+        List<StorageKey> Read() => new NameIndex(_backend, KeyRange.All).Items(item, range, max);
+    }
+
+    public IReadOnlyList<StorageKey>? FindItems(StorageKey item, SortRange range, int max) =>
+        _options.IsDurable ? _names?.Find(item, range, max) : ListItems(item, range, max);
 
     public IReadOnlyList<KeySummary> ListBuckets(KeyRange range, long nowMs, int max) =>
         new NameIndex(_backend, range, _preloader).OnePerBucket(nowMs, max);

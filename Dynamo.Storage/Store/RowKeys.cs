@@ -54,7 +54,10 @@ internal static class RowKeys
 
     /// <param name="row">A token and an encoded key.</param>
     public static StorageKey KeyIn(ReadOnlySpan<byte> row) =>
-        StorageKey.FromEncoded(row[NumberBytes..], new Token(BinaryPrimitives.ReadUInt64BigEndian(row)));
+        StorageKey.FromEncoded(EncodedIn(row), new Token(BinaryPrimitives.ReadUInt64BigEndian(row)));
+
+    /// <inheritdoc cref="KeyIn"/>
+    public static ReadOnlySpan<byte> EncodedIn(ReadOnlySpan<byte> row) => row[NumberBytes..];
 
     /// <summary>The scan bounds of a token range, both ends included, resumed after a key.</summary>
     public static (byte[] From, byte[] To) Range(NodeId? hintFor, Token first, Token last, StorageKey? after)

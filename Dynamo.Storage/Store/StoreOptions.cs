@@ -36,6 +36,9 @@ internal sealed record StoreOptions(string Engine, StoreOwner Owner, Func<StoreI
     /// <summary>Its memory for digests. Null: as much again.</summary>
     public long? DigestCacheBytes { get; init; }
 
+    /// <summary>The memory of the <see cref="NameCache"/>; 0: no cache.</summary>
+    public long NameCacheBytes { get; init; }
+
     /// <summary>See <see cref="Backend.IRowReader.HasCheapSeeks"/>. Only true of the tiny stores of tests.</summary>
     public bool HasCheapSeeks { get; init; }
 

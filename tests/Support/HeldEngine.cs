@@ -182,6 +182,20 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public ulong? FindDigest(RecordKey key) => null;
 
+    public IReadOnlyList<StorageKey>? FindItems(StorageKey item, SortRange range, int max) => null;
+
+    public bool TryFindEncoded(StorageKey key, out EncodedRecord record)
+    {
+        record = default;
+        return false;
+    }
+
+    public EncodedRecord ReadEncoded(StorageKey key)
+    {
+        Read(new RecordKey(key));
+        return inner.ReadEncoded(key);
+    }
+
     // Through Read and ScanInOrder, so that their injected faults apply.
     public ulong Digest(RecordKey key) => Read(key).Digest(key.Key);
 

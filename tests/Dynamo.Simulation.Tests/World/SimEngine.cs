@@ -59,6 +59,7 @@ internal sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsComm
             Witness = disk,
             // A few records, so that runs have hits, misses and evictions. The smaller cache evicts even hot keys.
             CacheBytes = disk.HasColdReads && process.World.Stream($"cache {process.Name}").Next(2) == 0 ? 1024 : 4096,
+            NameCacheBytes = 4096,
             Log = line => process.World.Note($"{process.Name}: {line}"),
         };
     }

@@ -1,0 +1,194 @@
+using Dynamo.Actors.Membership;
+using Dynamo.Core.Listing;
+using Dynamo.Core.Replicas;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Storage;
+
+/// <summary>
+/// Reads a coordinator's own pages, and checks the pages of other coordinators. It only refuses a page that it cannot
+/// read: the comparison that follows meets the same failure, and reports it.
+/// </summary>
+/// <param name="mayWait">False: a read gives null in place of waiting for the disk.</param>
+internal sealed class PageReader(IStorageEngine engine, ExpiryClock clock, bool mayWait)
+{
+    // The stored bytes at which a page of named keys ends.
+    private const int MaxKeysPageBytes = 512 << 10;
+
+    // A row's numbers and lengths, and the seal of its context.
+    private const int RowOverhead = 24;
+
+    private readonly byte[] _content = new byte[PlainRecord.MaxContentBytes];
+
+    private ByteWriter Rows => field ??= new();
+
+    public static BegunPages Begin(StoreRequest batch) => batch is PageBatch reads
+        ? new BegunPages.Reads(reads, new OwnPage?[reads.Reads.Length])
+        : new BegunPages.Proofs((ProofBatch)batch, new ProofVerdict?[((ProofBatch)batch).Claims.Length]);
+
+    public static object Refusal(StoreRequest batch) => batch is PageBatch reads
+        ? new OwnPages([.. reads.Reads.Select(_ => OwnPage.Refused)])
+        : new ProofVerdicts([.. ((ProofBatch)batch).Claims.Select(_ => ProofVerdict.Abstains)]);
+
+    /// <returns>The response. Null: a reader must continue.</returns>
+    public object? Continue(BegunPages begun)
+    {
+        if (begun is BegunPages.Reads(var batch, var pages))
+        {
+            for (var i = 0; i < pages.Length; i++) pages[i] ??= Read(batch.Reads[i]);
+            return pages.Contains(null) ? null : new OwnPages([.. pages!]);
+        }
+        var (proofs, verdicts) = (BegunPages.Proofs)begun;
+        for (var i = 0; i < verdicts.Length; i++) verdicts[i] ??= Check(proofs.Claims[i]);
+        return verdicts.Contains(null) ? null : new ProofVerdicts([.. verdicts.Select(verdict => verdict!.Value)]);
+    }
+
+    private OwnPage? Read(PageRead read)
+    {
+        var before = engine.Gaps;
+        try
+        {
+            Rows.Clear();
+            var page = read is ItemsRead items ? ReadItems(items) : ReadKeys((KeysRead)read);
+            if (page is null) return null;
+            engine.NoteReads(read.Size);
+            return Counts(before, read) && Counts(engine.Gaps, read) ? page : OwnPage.Refused;
+        }
+        catch (StoreException)
+        {
+            return OwnPage.Refused;
+        }
+    }
+
+    // The same page as that of an ItemScan, without its dead items.
+    private OwnPage? ReadItems(ItemsRead read)
+    {
+        var room = new ByteBudget(ItemMerge.MaxBytes, PageMerge.MaxKeys);
+        var (proof, examined, live) = (default(PageProof), 0, 0);
+        StorageKey? last = null;
+        // One more name tells whether the page is the last. Only a run of dead items needs a second read of names.
+        for (var count = read.Max + 1; ; count = Math.Min(4 * count, PageMerge.MaxKeys + 1))
+        {
+            var rest = last is { } key ? read.Range.Past(key.SortKey) : read.Range;
+            if (NamesOf(read.Item, rest, count) is not { } names) return null;
+            foreach (var item in Preloading(names, isDigestOnly: false))
+            {
+                if (live == read.Max) return PageTo(last);
+                if (!TryRead(item, out var stored)) return null;
+                if (!room.TryTake(RowOverhead + item.Encoded.Length + stored.Bytes.Length)) return PageTo(last);
+                var isLive = stored.Digest != 0 && WriteItem(item, stored, read.Rows);
+                proof = proof.With(stored.Digest, isLive);
+                live += isLive ? 1 : 0;
+                examined++;
+                last = item;
+            }
+            if (names.Count < count) return PageTo(null);
+        }
+
+        OwnPage PageTo(StorageKey? end)
+        {
+            var scannedTo = end is { } item ? item.SortKey : [];
+            var reply = ReplyCodec.EncodeQueried(read.RequestId, live, Rows.Written, scannedTo, read.Rows.Answered);
+            var range = end is null ? read.Range : read.Range.UpTo(scannedTo);
+            return new OwnPage.Items(reply, new PageClaim(read.Item, range, examined, proof));
+        }
+    }
+
+    /// <returns>False: the item is dead, and nothing was written.</returns>
+    private bool WriteItem(StorageKey item, EncodedRecord stored, RowWriter writer)
+    {
+        var start = Rows.Length;
+        Rows.Bytes(item.SortKey);
+        var isLive = writer.Write(Rows, item, stored, _content).IsLive;
+        if (!isLive) Rows.Truncate(start);
+        return isLive;
+    }
+
+    private OwnPage? ReadKeys(KeysRead read)
+    {
+        var room = new ByteBudget(MaxKeysPageBytes);
+        var rows = new List<(ulong, WrittenRow)>(read.Keys.Length);
+        var keys = mayWait && engine.HasSlowReads
+            ? engine.Preloading(read.Keys, key => key is { } known ? new KeyRead(new RecordKey(known)) : null)
+            : read.Keys;
+        foreach (var wanted in keys)
+        {
+            if (wanted is not { } key)
+            {
+                RowWriter.WriteEmpty(Rows);
+                rows.Add(default);
+                continue;
+            }
+            if (!TryRead(key, out var stored)) return null;
+            if (!room.TryTake(RowOverhead + stored.Bytes.Length)) break;
+            rows.Add((stored.Digest, read.Rows.Write(Rows, key, stored, _content)));
+        }
+        return new OwnPage.Keys(ReplyCodec.EncodeGotPage(read.RequestId, rows.Count, Rows.Written), rows);
+    }
+
+    private ProofVerdict? Check(PageClaim claim)
+    {
+        var before = engine.Gaps;
+        try
+        {
+            if (NamesOf(claim.Item, claim.Range, claim.Names + 1) is not { } names) return null;
+            if (ProofOf(names, claim.Proof.HasDead) is not { } proof) return null;
+            engine.NoteReads(names.Count);
+            if (!Counts(before, claim.Item) || !Counts(engine.Gaps, claim.Item)) return ProofVerdict.Abstains;
+            return names.Count <= claim.Names && proof == claim.Proof ? ProofVerdict.Equal : ProofVerdict.Differs;
+        }
+        catch (StoreException)
+        {
+            return ProofVerdict.Abstains;
+        }
+    }
+
+    private PageProof? ProofOf(IReadOnlyList<StorageKey> names, bool judgesLiveness)
+    {
+        var (proof, nowMs) = (default(PageProof), clock.NowMs);
+        foreach (var item in Preloading(names, isDigestOnly: true))
+        {
+            var key = new RecordKey(item);
+            if (!judgesLiveness)
+            {
+                if ((mayWait ? engine.Digest(key) : engine.FindDigest(key)) is not { } digest) return null;
+                proof = proof.With(digest, isLive: true);
+            }
+            else if (engine.Find(key) is { } cached)
+            {
+                proof = proof.With(cached.Digest(item), !cached.Versions.IsGone(nowMs));
+            }
+            else
+            {
+                if (!mayWait) return null;
+                var summary = engine.Summary(item);
+                proof = proof.With(summary.Digest, summary.IsLive(nowMs));
+            }
+        }
+        return proof;
+    }
+
+    private IReadOnlyList<StorageKey>? NamesOf(StorageKey item, SortRange range, int max) =>
+        mayWait ? engine.ListItems(item, range, max) : engine.FindItems(item, range, max);
+
+    private IEnumerable<StorageKey> Preloading(IReadOnlyList<StorageKey> items, bool isDigestOnly) =>
+        mayWait && engine.HasSlowReads ? engine.Preloading(items, item => new(new RecordKey(item), isDigestOnly)) : items;
+
+    private bool TryRead(StorageKey key, out EncodedRecord stored)
+    {
+        if (!mayWait) return engine.TryFindEncoded(key, out stored);
+        stored = engine.ReadEncoded(key);
+        return true;
+    }
+
+    private static bool Counts(StoreGaps gaps, PageRead read) => gaps.IsEmpty || (read is ItemsRead items
+        ? Counts(gaps, items.Item)
+        : ((KeysRead)read).Keys.All(key => key is null || Completeness.Counts(gaps, key.Value.Token)));
+
+    private static bool Counts(StoreGaps gaps, StorageKey item) =>
+        Completeness.Counts(gaps, item.CollectionTokens.First, item.CollectionTokens.Last);
+}
