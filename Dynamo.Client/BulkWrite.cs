@@ -53,8 +53,14 @@ public readonly struct BulkProgress(long written, long failed)
 /// <summary>The options of a bulk call. Its callbacks run one at a time, in the order of the stream.</summary>
 public sealed class BulkOptions
 {
-    /// <summary>The writes that run at once; fewer if they add up to 8 MiB. The default is 256.</summary>
-    public int MaxInFlight { get; init; } = 256;
+    private const int MaxSingleWrites = 256;
+    private readonly int? _maxInFlight;
+
+    /// <summary>
+    /// The writes that the call reads beyond its last progress; fewer if they add up to 8 MiB. The call sorts them into
+    /// pages, so a low limit makes it slower. The default is 65,536, or 256 through a decorator, which gets single calls.
+    /// </summary>
+    public int MaxInFlight { get => _maxInFlight ?? PageWriter.Window; init => _maxInFlight = value; }
 
     /// <summary>
     /// How long a write is retried during an overload or outage. The default is one minute, and
@@ -73,4 +79,6 @@ public sealed class BulkOptions
     /// effect, even after the key's later writes, and so leave a sibling or undo a removal.
     /// </summary>
     public Action<BulkWrite>? OnInDoubt { get; init; }
+
+    internal int MaxInFlightOf(IDynamoClient client) => client.Undecorated is null ? _maxInFlight ?? MaxSingleWrites : MaxInFlight;
 }

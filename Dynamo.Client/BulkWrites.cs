@@ -8,7 +8,7 @@ namespace Dynamo.Client;
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters.")]
 public static class BulkWrites
 {
-    /// <summary>Runs the writes concurrently, but those of one key in order, and retries through overloads.</summary>
+    /// <summary>Sends the writes in sorted pages, but those of one key in order, and retries through overloads.</summary>
     /// <remarks>
     /// The writes are not atomic. After an exception, it is safe to run the stream again. An attempt that got no response
     /// may take effect after the key's later writes: see <see cref="BulkOptions.OnInDoubt"/>.
@@ -30,7 +30,10 @@ public static class BulkWrites
             throw new ArgumentOutOfRangeException(nameof(options), options.MaxInFlight, "MaxInFlight must be at least 1");
         var writer = new BulkWriter<BulkWrite>(client.Clock, write => (write.Key, write.Value.Length), WriteAsync)
         {
-            MaxInFlight = options.MaxInFlight,
+            MaxInFlight = options.MaxInFlightOf(client),
+            Pages = client.Undecorated is { } own ? (own, write => write) : null,
+            Check = write => client.Undecorated?.RefusalOf(write.Key, write.Value.Length),
+            MaxRejections = options.OnFailure is null ? 1 : int.MaxValue,
             RetryFor = options.RetryFor,
         };
         var done = default(BulkProgress);

@@ -1,13 +1,15 @@
+using System.Collections.Immutable;
 using Dynamo.Client.Bulk;
 using Dynamo.Client.Proxy;
 using Dynamo.Core.Calls;
+using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 using Dynamo.Protocol;
 
 namespace Dynamo.Client;
 
-// Reads of many keys in few requests (docs/decisions/replication.md#reading-many-records).
+// Reads and writes of many keys in few requests (docs/decisions/replication.md#reading-many-records).
 public sealed partial class DynamoClient
 {
     private const int GetPagesAtOnce = 4;
@@ -48,7 +50,7 @@ public sealed partial class DynamoClient
             directory.State, keys.Select((key, index) => (key.Bucket, stored[index])),
             bucket => directory.State.OptionsOf(bucket, directory.Defaults).Quorum.N,
             new ByteBudget(GetPageRequest.MaxKeyBytes, GetPageRequest.MaxKeys));
-        pages.RemoveAll(page => page.Indexes.Count < 2 || this.IsLinearizable(page.Bucket));
+        pages.RemoveAll(page => page.Indexes.Count < 2 || !PageRules.AllowsReads(directory.State, page.Bucket));
         if (pages is [var only]) await ReadAsync(only).ConfigureAwait(false);
         else await Concurrently.ForEachAsync(pages, GetPagesAtOnce, ReadAsync, cancellation).ConfigureAwait(false);
         return results;
@@ -67,6 +69,52 @@ public sealed partial class DynamoClient
                 foreach (var got in reply.Gots) results[page.Indexes[done++]] = got is null ? null : ResultForm.Get.Of(got);
                 if (reply.Gots.Length < MinRowsToContinue) return;
             }
+        }
+    }
+
+    /// <summary>Whether <see cref="PutPageAsync"/> may serve a bucket, as far as the client has heard.</summary>
+    /// <remarks>A client that fails over must follow each write to the other site, which needs the write's context.</remarks>
+    internal bool WritesPagesIn(string bucket, RequestSettings settings) =>
+        (_choice is null || settings.Library.StaysInFirstSite)
+        && settings is { WaitFor: DatacenterWait.None, RequireLinearizable: false, Library.RemovesData: false }
+        && (settings.Library.InSite ?? _firstSite).Directory is { } directory
+        && PageRules.AllowsWrites(directory.State, bucket, directory.State.OptionsOf(bucket, directory.Defaults));
+
+    /// <returns>Null: the write needs a single request, as it is large or invalid.</returns>
+    internal static PageItem? PageItemOf(StorageKey key, BulkWrite write, DynamoContext context)
+    {
+        var settings = write.Settings ?? RequestSettings.Default;
+        try
+        {
+            var item = new PageItem(key, context.Token, Owned(write.Value, settings), write.IsRemove)
+            {
+                TtlMs = write.IsRemove ? null : TermsOfPut(settings, terms: null)?.TtlMs,
+                Content = write.IsRemove ? null : ContentOf(settings),
+            };
+            return item.Bytes <= PutPageRequest.MaxItemBytes ? item : null;
+        }
+        catch (DynamoBadRequestException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>A write that was sent may take effect, so this call cannot be cancelled.</summary>
+    internal Task<PutPageReply> PutPageAsync(ImmutableArray<PageItem> items, RequestSettings settings) =>
+        AskAsync(ResultForm.PutPage, new PutPageRequest(0, items, NextWriteId(), settings, 0), settings, CancellationToken.None);
+
+    /// <summary>The refusal that a write would get for its key or size, by the limits that the client knows.</summary>
+    internal DynamoBadRequestException? RefusalOf(DynamoKey key, int valueBytes)
+    {
+        try
+        {
+            // The token plays no part, and would cost a hash.
+            var bad = Site?.Directory?.Limits.Validate(key.ToStorageKey(token: default), valueBytes);
+            return bad is null ? null : DynamoBadRequestException.Of(bad);
+        }
+        catch (DynamoBadRequestException invalid)
+        {
+            return invalid;
         }
     }
 }

@@ -111,6 +111,9 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
             ? throw DynamoBadRequestException.Of(new("the sort key is empty: it must have at least 1 byte", "sort"))
         : throw new DynamoBadRequestException(Bytes.IsEmpty ? "the key is empty: it must have at least 1 byte" : StorageKey.WhyNotBucket(Bucket)!);
 
+    /// <summary>For a caller that does not need the key's own token.</summary>
+    internal StorageKey ToStorageKey(Token token) => _isValid ? new(_encoded!, token) : ToStorageKey();
+
     internal static DynamoKey Of(StorageKey key) => new(key.Bucket, key.Encoded);
 
     /// <summary>A key from the bytes under which the nodes store it, which nobody changes afterwards.</summary>

@@ -6,10 +6,7 @@ namespace Dynamo.Client;
 /// <summary>Deletes the items of a collection.</summary>
 public static class ItemDeletes
 {
-    // Deletes are small, and many at a time share their commits.
-    private const int MaxInFlight = 128;
-
-    /// <summary>Deletes the items that a query finds, one by one, each with all its siblings.</summary>
+    /// <summary>Deletes the items that a query finds, each with all its siblings.</summary>
     /// <remarks>
     /// The call is not atomic. It misses items that are written meanwhile or that only fallbacks hold, and it is safe to
     /// repeat. The plain key with the collection's name stays.
@@ -39,7 +36,7 @@ public static class ItemDeletes
         var fresh = RequestSettings.Fresh(settings);
         await JudgeBoundsAsync(client, query, fresh, cancellation).ConfigureAwait(false);
         var items = client.QueryAsync(query with { BoundsAreText = true }, fresh, cancellation).Select(Checked);
-        return await DeleteAsync(client, items, settings, cancellation).ConfigureAwait(false);
+        return await new ItemDeleter(client, settings, cancellation).RunAsync(items).ConfigureAwait(false);
 
         // The collection's first item may have another shape than those in the range.
         DynamoItem Checked(DynamoItem item)
@@ -62,55 +59,6 @@ public static class ItemDeletes
         var last = await SortBounds.ReadSampleAsync(client, query, fromEnd: true, settings, cancellation)
             .ConfigureAwait(false);
         SortBounds.Require(query, last, isDelete: false);
-    }
-
-    /// <returns>The number of items deleted.</returns>
-    internal static async Task<long> DeleteAsync(
-        IDynamoClient client, IAsyncEnumerable<DynamoItem> items, RequestSettings? settings,
-        CancellationToken cancellation)
-    {
-        var deleted = 0L;
-        var isInDoubt = false;
-        try
-        {
-            await Concurrently.ForEachAsync(items, MaxInFlight, CountAsync, cancellation).ConfigureAwait(false);
-            return deleted;
-        }
-        catch (DynamoException e) when (deleted > 0 || isInDoubt)
-        {
-            throw UnfinishedCall.Failure($"items may remain after {deleted} were deleted, so repeat the deletion", e);
-        }
-
-        async Task CountAsync(DynamoItem item)
-        {
-            try
-            {
-                if (await DeleteAsync(client, item, settings, cancellation).ConfigureAwait(false))
-                    Interlocked.Increment(ref deleted);
-            }
-            catch (DynamoException e) when (e.MayHaveTakenEffect)
-            {
-                isInDoubt = true;
-                throw;
-            }
-        }
-    }
-
-    /// <returns>False: another caller has deleted the item.</returns>
-    private static async Task<bool> DeleteAsync(
-        IDynamoClient client, DynamoItem item, RequestSettings? settings, CancellationToken cancellation)
-    {
-        try
-        {
-            var removing = RequestSettings.Removing(settings, item.Result);
-            await client.DeleteAsync(item.Key, item.Result.Context, removing, cancellation).ConfigureAwait(false);
-            return true;
-        }
-        catch (DynamoConditionException)
-        {
-            // A query of a linearizable bucket may lag behind the item's value.
-            return await client.RemoveAsync(item.Key, settings, cancellation).ConfigureAwait(false);
-        }
     }
 
     // An empty variable in the caller's program must not select the whole collection.

@@ -110,6 +110,7 @@ internal sealed class CoordinatorActor : UntypedActor, IWithTimers
                     break;
                 case QueryRequest: ProvenQuery.Start(_context, call); break;
                 case GetPageRequest: GetPage.Start(_context, call); break;
+                case PutPageRequest: PutPage.Start(_context, call); break;
                 default: QuorumGet.Start(_context, call); break;
             }
         }
@@ -163,7 +164,7 @@ internal sealed class CoordinatorActor : UntypedActor, IWithTimers
         var isSamePlan = changed.View.State.Ring.IsSamePlan(_context.View.State.Ring);
         Use(changed.View);
         if (isSamePlan) return;
-        foreach (var put in _context.Quorums.All.OfType<QuorumPut>().ToArray()) put.PlanChanged();
+        foreach (var put in _context.Quorums.All.OfType<QuorumWrite>().ToArray()) put.PlanChanged();
     }
 
     private int OpenRequests()

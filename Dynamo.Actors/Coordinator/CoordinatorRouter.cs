@@ -36,7 +36,7 @@ internal sealed class CoordinatorRouter(IActorRef[] coordinators, CoordinatorRou
 
         // A forwarded get needs a round, and so its key's turn.
         int TargetOf(ClientRequest request) =>
-            request is PutRequest or AdoptRequest or { IsForwarded: true } ? routing.ForPut(request.Key.Token) : forReads;
+            request is WriteRequest or AdoptRequest or { IsForwarded: true } ? routing.ForPut(request.Key.Token) : forReads;
     }
 
     private static int ValueBytes(ClientRequest request) => request is PutRequest put ? put.Value.Length : 0;

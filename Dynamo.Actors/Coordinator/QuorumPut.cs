@@ -1,4 +1,3 @@
-using System.Numerics;
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Storage;
@@ -19,7 +18,7 @@ namespace Dynamo.Actors.Coordinator;
 /// A put or delete: the local store assigns the dot, the rest of the preference list merges the result, and the client
 /// gets its reply at W acknowledgements. A fallback replaces each replica that fails, and keeps a hint.
 /// </summary>
-internal sealed class QuorumPut : QuorumRequest
+internal sealed class QuorumPut : QuorumWrite
 {
     private readonly PutRequest _put;
     private readonly Write _write;
@@ -30,15 +29,12 @@ internal sealed class QuorumPut : QuorumRequest
     private ConditionCheck? _check;
 
     private QuorumPut(RequestContext context, ClientCall call, BucketOptions bucket, Write write)
-        : base(context, call)
+        : base(context, call, bucket, write.Context)
     {
         (_put, _write, _steering) = ((PutRequest)call.Request, write, call.Request.SteeringIn(bucket));
         // The bucket may have become last-write-wins since admission, and an update must never be restamped.
         _conflicts = _put.Terms?.Operation is null ? bucket.Conflicts : ConflictMode.Siblings;
-        Coordination = new(Key, _put.Quorum.Over(bucket.Quorum), write.Context, call.Deadline, context.View);
     }
-
-    public override PutCoordination Coordination { get; }
 
     /// <summary>The local store has not applied the write yet, and another replica could take it.</summary>
     public bool IsQueued => _withdrawal is { IsOpen: true } && !Coordination.IsReplied;
@@ -95,12 +91,6 @@ internal sealed class QuorumPut : QuorumRequest
         return null;
     }
 
-    public void PlanChanged()
-    {
-        Coordination.PlanChanged(Context.View, Effects);
-        RunEffects();
-    }
-
     /// <summary>Takes the write out of the local store's queue and relays it, if that store lags.</summary>
     public bool TryWithdraw()
     {
@@ -123,15 +113,9 @@ internal sealed class QuorumPut : QuorumRequest
 
     public static Write WriteOf(RequestContext context, PutRequest put, BucketOptions bucket)
     {
-        var ttlMs = put.IsDelete ? 0 : put.Terms?.TtlMs ?? bucket.TtlMs;
-        return new Write(
-            context.Tokens.Open(put.Context, put.Key, out var seenUpdates), put.Value, put.IsDelete, put.WriteId,
-            context.System.Scheduler.Now.ToUnixTimeMilliseconds(), ttlMs == 0 ? 0 : context.Clock.TtlStartMs + ttlMs)
-        {
-            Content = put.Content,
-            SeenUpdates = seenUpdates,
-            Expiry = put.Terms?.ExpiryInForce ?? ExpiryRule.Set,
-        };
+        var plain = new PageItem(put.Key, put.Context, put.Value, put.IsDelete) { TtlMs = put.Terms?.TtlMs, Content = put.Content };
+        var write = WriteOf(context, plain, put.WriteId, bucket);
+        return put.Terms is { ExpiryInForce: not ExpiryRule.Set and var expiry } ? write with { Expiry = expiry } : write;
     }
 
     private void Begin(bool mayRelay)
@@ -204,10 +188,6 @@ internal sealed class QuorumPut : QuorumRequest
         }
     }
 
-    // After the deadline a refill no longer waits for this write, so an acknowledgement completes no quorum. The sweep
-    // alone would come too late in a process that was paused.
-    private void FailIfOverdue() => Coordination.TimePassed(Context.Now, Effects);
-
     // A resent put that finds its earlier attempt skips the check.
     private void NoteEarlierAttempt(Applied? applied)
     {
@@ -246,8 +226,7 @@ internal sealed class QuorumPut : QuorumRequest
 
     protected override void Decided(Outcome outcome)
     {
-        if (outcome.IsRefusal) Context.Admission.RecentWrites.Refused(_put.WriteId, _put.Id);
-        if (outcome is Outcome.NotStored) Context.Admission.RecentWrites.NotStored(_put.WriteId, _put.Id);
+        NoteOutcome(outcome);
         Reply(outcome, outcome is Outcome.Stored stored ? ReplyOf(stored) : null);
     }
 
@@ -262,15 +241,4 @@ internal sealed class QuorumPut : QuorumRequest
 
     private WriteItem Item(NodeId? hintFor, TraceParent? trace = null) =>
         new(Key, Coordination.Stored!, hintFor, _conflicts, WriteCause.Put) { Trace = trace };
-
-    private void Warn(int siblings, int limit)
-    {
-        NodeMetrics.SiblingWarnings.Add(1, Context.Node.Meter.BucketTag(Key.Bucket));
-        Context.Parent.Tell(new ManySiblings(Key.Bucket, limit));
-        // Logs with exponential back-off: at 1, 2, 4, … siblings over the limit.
-        if (!BitOperations.IsPow2(siblings - limit)) return;
-        Context.Log.Warning(
-            "a key of bucket {0} has {1} siblings, more than {2}: check that writers send contexts; "
-            + "'dynamo admin top' names the key", Key.Bucket, siblings, limit);
-    }
 }

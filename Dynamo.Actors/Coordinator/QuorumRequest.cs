@@ -106,7 +106,7 @@ internal abstract class QuorumRequest(RequestContext context, ClientCall call) :
 
     private string MissingNodes() => NodeNames.MissingIn(Key.Bucket, Coordination.MissingPrimaries(Context.Now));
 
-    private void AddToTop(Outcome outcome)
+    protected virtual void AddToTop(Outcome outcome)
     {
         var record = (outcome as Outcome.Found)?.Merged ?? (Coordination as PutCoordination)?.Stored ?? VersionSet.Empty;
         var (size, siblings) = outcome is Outcome.TooLarge full

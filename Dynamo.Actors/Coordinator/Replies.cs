@@ -41,7 +41,7 @@ internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
     public void AddLost(IActorRef client, ClientRequest request, bool isBegun)
     {
         var reason = $"the coordinator of node {_self} failed and lost the request";
-        var lost = request is PutRequest && isBegun
+        var lost = request is WriteRequest && isBegun
             ? new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason + MayTakeEffect)
             : new RequestFailed(request.Id, FailureKind.WrongNode, reason);
         Add(client, request, lost, SizeOf(lost));
@@ -106,6 +106,7 @@ internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
             + (int)get.Data.Aggregate(0L, (sum, data) => sum + data.Bytes) + (get.Metadata?.Bytes ?? 0),
         PutReply put => put.Context.Length + (put.Took.Length * MaxReceiptLineBytes),
         ListReply list => list.Keys.Sum(key => key.Encoded.Length + 4),
+        PutPageReply page => page.AreStored.Length,
         EncodedReply encoded => encoded.Bytes.Length,
         GetPageReply page => page.Gots.Sum(got => got is null ? 1 : SizeOf(got)),
         QueryReply page => page.ScannedTo.Length + page.Items.Sum(SizeOf),

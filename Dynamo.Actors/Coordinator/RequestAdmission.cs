@@ -137,7 +137,7 @@ internal sealed class RequestAdmission
     }
 
     public bool IsDuplicate(ClientRequest request) =>
-        request is PutRequest put && RecentWrites.IsRepeated(put.WriteId, put.Id);
+        request is WriteRequest put && RecentWrites.IsRepeated(put.WriteId, put.Id);
 
     public void Reject(ClientCall call, FailureKind kind, string reason) => Reject(call, new RequestFailed(call.Request.Id, kind, reason));
 
@@ -147,7 +147,7 @@ internal sealed class RequestAdmission
 
     public void Reject(ClientCall call, RequestFailed failed)
     {
-        if (call.Request is PutRequest put) RecentWrites.Refused(put.WriteId, put.Id);
+        if (call.Request is WriteRequest put) RecentWrites.Refused(put.WriteId, put.Id);
         _context.Replies.Add(call, failed);
     }
 

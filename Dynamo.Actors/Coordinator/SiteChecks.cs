@@ -21,7 +21,7 @@ internal sealed class SiteChecks(RequestContext context)
     public string? WhyUnavailable(ClientRequest request) =>
         Links.IsEmpty ? null
         : Site.IsSeeding && Reads(request) ? Site.WhyUnready
-        : request is PutRequest && CleanStops.MustNotWriteAlone(context.View, Site.Name)
+        : request is WriteRequest && CleanStops.MustNotWriteAlone(context.View, Site.Name)
             && request.Quorum.ReplaceIn(context.OptionsOf(request.Key.Bucket).Quorum) is { W: <= 1 } or { N: <= 1 }
             ? "has restarted, and acknowledges no write alone until it has reached another node"
         : null;
@@ -38,5 +38,5 @@ internal sealed class SiteChecks(RequestContext context)
     }
 
     private static bool Reads(ClientRequest request) =>
-        request is not PutRequest { Terms: null or { Condition: PutCondition.None, Operation: null } };
+        request is not (PutPageRequest or PutRequest { Terms: null or { Condition: PutCondition.None, Operation: null } });
 }

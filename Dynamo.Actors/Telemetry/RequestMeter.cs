@@ -35,7 +35,7 @@ internal sealed class RequestMeter
     {
         // The client asks another node.
         if (outcome.IsRefusal) return;
-        Interlocked.Increment(ref request is PutRequest ? ref _puts : ref _gets);
+        Interlocked.Increment(ref request is WriteRequest ? ref _puts : ref _gets);
         if (outcome.IsFailure) Interlocked.Increment(ref _failed);
         Interlocked.Increment(ref _latencies[LatencyClasses.Of(latency)]);
         if (!NodeMetrics.RequestDuration.Enabled) return;

@@ -20,6 +20,9 @@ internal sealed class Importer(Func<KeyRecord, Action, Task<bool>> store, int in
     /// <summary>Sees each record before it is stored, and may throw to stop the import.</summary>
     public Func<KeyRecord, ValueTask>? Admit { get; init; }
 
+    /// <summary>The client that sends plain records in pages, and how it tells them. Null: each record goes alone.</summary>
+    public (DynamoClient Client, Func<KeyRecord, BulkWrite?> OverwriteOf)? Pages { get; init; }
+
     public long Imported { get; private set; }
 
     public long Expired { get; private set; }
@@ -39,6 +42,9 @@ internal sealed class Importer(Func<KeyRecord, Action, Task<bool>> store, int in
         var writer = new BulkWriter<RowWrite>(Clock, write => (write.Row.Record?.Key, write.Row.Length), StoreAsync)
         {
             MaxInFlight = inFlight,
+            Pages = Pages is var (client, overwriteOf) ? (client, write => overwriteOf(write.Row.Record!)) : null,
+            Check = write => Check(write.Row),
+            MaxRejections = (int)Math.Max(0, maxErrors - Failed),
             RetryFor = RetryFor,
             GiveUp = (write, error) =>
                 new FailedException($"stopped at {write.Row.Place}; it is safe to import again: {error.Message}"),
@@ -46,30 +52,49 @@ internal sealed class Importer(Func<KeyRecord, Action, Task<bool>> store, int in
         var last = default(Place);
         var writes = rows.Select(async (Row row, CancellationToken _) =>
         {
-            if (Failed >= maxErrors) throw new InvalidDataException($"{Failed} records failed (--max-errors)");
+            StopAtMaxErrors();
             if (row.Record is { } record && Admit is { } admit) await admit(record);
-            last = row.Place;
             return new RowWrite(row);
         });
         try
         {
-            await writer.RunAsync(writes, (write, outcome) => Count(write, outcome, warn), cancellation);
+            await writer.RunAsync(writes, Report, cancellation);
         }
         catch (Exception e) when (e is InvalidDataException or IOException && last.Number > 0)
         {
             throw new InvalidDataException($"stopped after {last}: {e.Message}", e);
         }
+
+        void Report(RowWrite write, BulkOutcome outcome)
+        {
+            StopAtMaxErrors();
+            last = write.Row.Place;
+            Count(write, outcome, warn);
+        }
+    }
+
+    private void StopAtMaxErrors()
+    {
+        if (Failed >= maxErrors) throw new InvalidDataException($"{Failed} records failed (--max-errors)");
+    }
+
+    private DynamoException? Check(Row row)
+    {
+        if (row.Record is not { } record) return new DynamoBadRequestException(row.Error!);
+        // Other values are judged by their own requests: one that has expired is not even sent.
+        var bytes = record.Values is [{ Data: null, Expires: null } only] ? only.Bytes.Length : 0;
+        return Pages?.Client.RefusalOf(record.Key, bytes);
     }
 
     private async Task StoreAsync(RowWrite write, Doubt doubt)
     {
         try
         {
-            write.IsStored = write.Row.Record is { } record && await store(record, doubt.Raise);
+            write.IsExpired = !await store(write.Row.Record!, doubt.Raise);
         }
         catch (BadRecordException e)
         {
-            write.Error = e.Message;
+            throw new DynamoBadRequestException(e.Message);
         }
     }
 
@@ -82,16 +107,19 @@ internal sealed class Importer(Func<KeyRecord, Action, Task<bool>> store, int in
             var key = TerminalText.Line($"{row.Record!.Key}");
             warn($"{row.Place}: an unconfirmed attempt may still take effect, also after later writes of the key '{key}'");
         }
-        if (write.IsStored)
+        if (outcome.Rejection is { } rejection)
+        {
+            Failed++;
+            warn($"{row.Place}: {rejection.Message}");
+        }
+        else if (write.IsExpired)
+        {
+            Expired++;
+        }
+        else
         {
             Imported++;
             Repeated.Add(row.Record!.Key);
-        }
-        else if ((outcome.Rejection?.Message ?? write.Error) is not { } error) Expired++;
-        else
-        {
-            Failed++;
-            warn($"{row.Place}: {error}");
         }
     }
 
@@ -99,8 +127,6 @@ internal sealed class Importer(Func<KeyRecord, Action, Task<bool>> store, int in
     {
         public Row Row => row;
 
-        public bool IsStored { get; set; }
-
-        public string? Error { get; set; } = row.Error;
+        public bool IsExpired { get; set; }
     }
 }

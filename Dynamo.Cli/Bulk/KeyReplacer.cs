@@ -13,13 +13,19 @@ internal sealed class KeyReplacer(DynamoClient dynamo, RequestSettings settings)
     public async Task<bool> ReplaceAsync(KeyRecord record)
     {
         var key = record.Key;
-        var values = record.Values.Where(v => v.Expires is not { } end || end > DateTimeOffset.UtcNow).ToList();
+        var values = record.Values.Where(IsLive).ToList();
         if (values.Count == 0) return false;
         var typed = values.FindAll(value => value.Data is not null);
         if (typed.Count > 1) throw new BadRecordException("the key has siblings of several data types: keep one");
 
         return await new Conflicts(dynamo.Clock, CancellationToken.None).RunAsync(() => ReadAndWriteAsync(key, values, typed));
     }
+
+    /// <returns>Null: the record is more than one plain value, or has expired.</returns>
+    public BulkWrite? OverwriteOf(KeyRecord record) =>
+        record.Values is [{ Data: null } only] && IsLive(only)
+            ? BulkWrite.Overwrite(record.Key, only.Bytes, SettingsOf(only))
+            : null;
 
     private async Task<bool> ReadAndWriteAsync(DynamoKey key, List<RecordValue> values, List<RecordValue> typed)
     {
@@ -73,17 +79,19 @@ internal sealed class KeyReplacer(DynamoClient dynamo, RequestSettings settings)
     private async Task CheckSiblingsAsync(DynamoKey key, List<RecordValue> values)
     {
         var got = await dynamo.GetAsync(key, settings);
-        var live = values.Count(value => value.Expires is not { } end || end > DateTimeOffset.UtcNow);
+        var live = values.Count(IsLive);
         if (live > 1 && got.Values.Count + got.Data.Count == 1)
             throw new BadRecordException($"only one of {live} siblings was kept: is the bucket last-write-wins?");
     }
 
-    private RequestSettings SettingsOf(RecordValue value) => settings with
+    private static bool IsLive(RecordValue value) => value.Expires is not { } end || end > DateTimeOffset.UtcNow;
+
+    private RequestSettings SettingsOf(RecordValue value) =>
+        settings with { ContentType = value.ContentType, ContentEncoding = value.ContentEncoding, Ttl = TtlOf(value) };
+
+    private TimeSpan? TtlOf(RecordValue value)
     {
-        ContentType = value.ContentType,
-        ContentEncoding = value.ContentEncoding,
-        Ttl = value.Expires - DateTimeOffset.UtcNow is { TotalMilliseconds: var ms }
-            ? TimeSpan.FromMilliseconds(Math.Max(ms, BucketOptions.MinTtlMs))
-            : settings.Ttl,
-    };
+        if (value.Expires is not { } end) return settings.Ttl;
+        return TimeSpan.FromMilliseconds(Math.Max((end - DateTimeOffset.UtcNow).TotalMilliseconds, BucketOptions.MinTtlMs));
+    }
 }

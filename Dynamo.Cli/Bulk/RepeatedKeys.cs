@@ -1,5 +1,4 @@
-using System.Security.Cryptography;
-using System.Text;
+using System.IO.Hashing;
 using Dynamo.Client;
 
 namespace Dynamo.Cli.Bulk;
@@ -10,6 +9,9 @@ internal sealed class RepeatedKeys(int capacity = 7_000_000)
 {
     private const ulong Used = 1;
     private const ulong Repeated = 2;
+
+    // Random, so that no file can make two keys collide.
+    private readonly long _seed = Random.Shared.NextInt64();
 
     // Linear probing. The spare slots keep probes short, and guarantee that each ends.
     private readonly ulong[] _slots = new ulong[capacity + (capacity / 7) + 1];
@@ -25,10 +27,7 @@ internal sealed class RepeatedKeys(int capacity = 7_000_000)
 
     public void Add(DynamoKey key)
     {
-        var sort = key.Sort.GetValueOrDefault().Bytes.Span;
-        byte[] name =
-            [.. Encoding.UTF8.GetBytes(key.Bucket), 0xFF, .. key.Bytes.Span, .. sort, .. BitConverter.GetBytes(sort.Length)];
-        var hash = BitConverter.ToUInt64(SHA256.HashData(name)) >> 2;
+        var hash = XxHash3.HashToUInt64(key.ToStorageKey(token: default).Encoded, _seed) >> 2;
         var i = (int)(hash % (ulong)_slots.Length);
         while (_slots[i] != 0 && _slots[i] >> 2 != hash) i = (i + 1) % _slots.Length;
         if (_slots[i] == 0 && Distinct == capacity) IsExact = false;

@@ -10,6 +10,8 @@ namespace Dynamo.Cli.Commands;
 /// <summary>Options shared by import and export.</summary>
 internal sealed class BulkOptions
 {
+    public const int MaxInFlight = 1000;
+
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
     private readonly ClusterOptions _cluster = new();
 
@@ -18,11 +20,8 @@ internal sealed class BulkOptions
         Description = "jsonl or csv. Default: by file extension; else import detects it, and export writes jsonl.",
     };
 
-    private readonly Option<int> _inFlight = new("--in-flight")
-    {
-        Description = "Maximum concurrent keys, 1 to 1000. Lower it to leave capacity for other clients.",
-        DefaultValueFactory = _ => 1000,
-    };
+    private readonly Option<int?> _inFlight = CommandLine.Number(
+        "--in-flight", $"Limits the keys in flight, 1 to {MaxInFlight}, to leave capacity for other clients. Default: full speed.");
 
     private readonly Option<int?> _r = CommandLine.Number("--r", "Read quorum.");
 
@@ -39,9 +38,10 @@ internal sealed class BulkOptions
 
     public string? Format(ParseResult parsed, string path) => parsed.GetValue(_format) ?? FileFormat.Of(path);
 
-    public int InFlight(ParseResult parsed) => parsed.GetValue(_inFlight) is >= 1 and <= 1000 and var count
-        ? count
-        : throw new UsageException($"--in-flight must be between 1 and 1000 (got {parsed.GetValue(_inFlight)})");
+    /// <returns>Null: no limit was given.</returns>
+    public int? InFlight(ParseResult parsed) => parsed.GetValue(_inFlight) is null or (>= 1 and <= MaxInFlight)
+        ? parsed.GetValue(_inFlight)
+        : throw new UsageException($"--in-flight must be between 1 and {MaxInFlight} (got {parsed.GetValue(_inFlight)})");
 
     public TimeSpan Timeout(ParseResult parsed) => _cluster.Timeout(parsed, DefaultTimeout);
 

@@ -6,6 +6,7 @@ using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Cli.Shell;
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 
@@ -105,9 +106,10 @@ internal sealed class ImportCommand
         var dynamo = await _bulk.ConnectAsync(parsed, cancellation);
         var importer = new Importer(
             (record, onResent) => new KeyReplacer(dynamo, settings.Notifying(onResent)).ReplaceAsync(record),
-            _bulk.InFlight(parsed), parsed.GetValue(_maxErrors))
+            _bulk.InFlight(parsed) ?? PageWriter.Window, parsed.GetValue(_maxErrors))
         {
             Clock = dynamo.Clock,
+            Pages = (dynamo, new KeyReplacer(dynamo, settings.Owning(true)).OverwriteOf),
             RetryFor = _bulk.Timeout(parsed),
             Admit = new LinearizableCheck(dynamo, settings).RequireAsync,
         };

@@ -25,7 +25,25 @@ internal sealed class Doubt
 internal sealed class BulkWriter<T>(
     ClientClock clock, Func<T, (DynamoKey? Key, long Bytes)> describe, Func<T, Doubt, Task> attempt)
 {
+    private readonly Lock _lock = new();
+    private int _rejections;
+    private long _lastRejected;
+    private volatile DynamoException? _outage;
+
+    /// <summary>The writes that have been read and not yet reported.</summary>
     public required int MaxInFlight { get; init; }
+
+    /// <summary>The client that sends plain writes in pages, and how it tells them. Null: each write goes alone.</summary>
+    public (DynamoClient Client, Func<T, BulkWrite?> PlainOf)? Pages { get; init; }
+
+    /// <summary>Rejects a write as it is read, and so in the order of the stream.</summary>
+    public Func<T, DynamoException?> Check { get; init; } = _ => null;
+
+    /// <summary>
+    /// After so many rejections, nothing that follows them in the stream is sent. The receiver of the reports must then
+    /// throw before it takes another write for done.
+    /// </summary>
+    public int MaxRejections { get; init; } = int.MaxValue;
 
     public required TimeSpan RetryFor { get; init; }
 
@@ -40,18 +58,20 @@ internal sealed class BulkWriter<T>(
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var retry = new Retry(clock, stop.Token) { Limit = RetryFor };
+        var pages = Pages is { Client: var client } ? new PageWriter(client) : null;
         var latest = new Dictionary<DynamoKey, (PendingWrite Write, Task<PendingWrite> Task)>();
         var window = new RequestWindow<PendingWrite>(clock, MaxInFlight, Consume);
         var stream = writes.GetAsyncEnumerator(stop.Token);
         var reading = Task.FromResult(true);
         try
         {
-            while (await MoveNextAsync().ConfigureAwait(false))
+            for (var number = 0L; await MoveNextAsync().ConfigureAwait(false); number++)
             {
                 var (key, bytes) = describe(stream.Current);
-                var write = new PendingWrite(stream.Current, key);
+                var write = new PendingWrite(stream.Current, key, bytes, number, retry, stop.Token);
+                if (Check(write.Item) is { } rejection) Fail(write, rejection);
                 var previous = key is { } known ? latest.GetValueOrDefault(known).Task : null;
-                var task = WriteAsync(write, previous, retry);
+                var task = WriteAsync(write, previous, pages);
                 if (key is { } started) latest[started] = (write, task);
                 await window.AddAsync(task, bytes).ConfigureAwait(false);
             }
@@ -96,22 +116,31 @@ internal sealed class BulkWriter<T>(
         await stream.DisposeAsync().ConfigureAwait(false);
     }
 
-    private async Task<PendingWrite> WriteAsync(PendingWrite write, Task<PendingWrite>? previous, Retry retry)
+    private async Task<PendingWrite> WriteAsync(PendingWrite write, Task<PendingWrite>? previous, PageWriter? pages)
     {
         // The window awaits that task too, and a second await would continue on the thread pool.
-        var before = previous is null ? null : await Task.WhenAny(previous).Unwrap().ConfigureAwait(false);
-        // The call ends at that write, so this one must not run.
-        write.Error = before?.Outage;
+        if (previous is not null) await Task.WhenAny(previous).Unwrap().ConfigureAwait(false);
         if (write.Error is not null) return write;
+        var writing = pages is null || write.Key is null
+            ? WriteAloneAsync(write)
+            : pages.WriteAsync(new Paged(this, write), static paged => paged.WriteAloneAsync());
+        await writing.ConfigureAwait(false);
+        return write;
+    }
+
+    private async Task WriteAloneAsync(PendingWrite write)
+    {
+        // The call ends at an outage, so no later write of a key may run after it.
+        write.Error = _outage;
+        if (write.Error is not null || FollowsStop(write)) return;
         try
         {
-            await retry.RunAsync(AttemptAsync).ConfigureAwait(false);
+            await write.Retry.RunAsync(AttemptAsync).ConfigureAwait(false);
         }
         catch (DynamoException e)
         {
-            write.Error = e;
+            Fail(write, e);
         }
-        return write;
 
         async Task AttemptAsync()
         {
@@ -127,11 +156,37 @@ internal sealed class BulkWriter<T>(
         }
     }
 
-    private sealed class PendingWrite(T item, DynamoKey? key)
+    private void Fail(PendingWrite write, DynamoException error)
+    {
+        write.Error = error;
+        _outage ??= write.Outage;
+        lock (_lock)
+        {
+            if (error.IsTransient || _rejections == MaxRejections) return;
+            _lastRejected = Math.Max(_lastRejected, write.Number);
+            _rejections++;
+        }
+    }
+
+    private bool FollowsStop(PendingWrite write)
+    {
+        lock (_lock) return _rejections == MaxRejections && write.Number > _lastRejected;
+    }
+
+    private sealed class PendingWrite(T item, DynamoKey? key, long bytes, long number, Retry retry, CancellationToken stop)
     {
         public T Item => item;
 
         public DynamoKey? Key => key;
+
+        public long Bytes => bytes;
+
+        /// <summary>Its place in the stream.</summary>
+        public long Number => number;
+
+        public Retry Retry => retry;
+
+        public bool IsCancelled => stop.IsCancellationRequested;
 
         public DynamoException? Error { get; set; }
 
@@ -139,5 +194,16 @@ internal sealed class BulkWriter<T>(
         public DynamoException? Outage => Error is { IsTransient: true } ? Error : null;
 
         public Doubt Doubt { get; } = new();
+    }
+
+    private sealed class Paged(BulkWriter<T> writer, PendingWrite write) : PagedWrite(write.Key!.Value, write.Bytes)
+    {
+        public override bool IsAbandoned => write.IsCancelled || writer._outage is not null || writer.FollowsStop(write);
+
+        public override BulkWrite? Describe() => writer.Pages!.Value.PlainOf(write.Item);
+
+        public override void RaiseDoubt() => write.Doubt.Raise();
+
+        public Task WriteAloneAsync() => writer.WriteAloneAsync(write);
     }
 }

@@ -33,7 +33,8 @@ internal sealed class EntryWriter(IndexDefinition definition, IndexHost host)
     {
         IndexedRecord[] records = [.. changes.Select(change => definition.Apply(store.Layout, change))];
         var areNew = records.ToLookup(record => !mayRepeat && !_recent.Has(record) && (isBuild || IsFirstVersion(record)));
-        await store.AddAsync(EntriesOf(areNew[false]), EntriesOf(areNew[true])).ConfigureAwait(false);
+        await store.AddAsync(EntriesOf(areNew[false]), isBuild ? [] : EntriesOf(areNew[true])).ConfigureAwait(false);
+        if (isBuild) await store.BuildAsync(EntriesOf(areNew[true])).ConfigureAwait(false);
         Interlocked.Add(ref _changes, records.Length);
         var lost = new List<DynamoKey>();
         foreach (var record in records)

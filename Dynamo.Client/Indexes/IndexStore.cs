@@ -145,6 +145,16 @@ internal sealed class IndexStore
                 : _client.OverwriteAsync(entry, value, Majority, _stop);
         });
 
+    /// <summary>Puts the entries of a build without a read, in pages as far as they share partitions.</summary>
+    public Task BuildAsync(IEnumerable<(DynamoKey Entry, DynamoKey Record)> entries)
+    {
+        var pages = new PageWriter(_client);
+        var puts = entries.Select(pair => new BlindPut(pair.Entry, IndexLayout.ReferenceTo(pair.Record).Bytes, this));
+        return Concurrently.ForEachAsync(puts, ShareOf(MaxEntriesInFlight), put => pages.WriteAsync(put, PutAloneAsync), _stop);
+
+        Task PutAloneAsync(BlindPut put) => RetryAsync(() => _client.PutAsync(put.Key, put.Value, DynamoContext.None, Majority, _stop));
+    }
+
     /// <returns>The entries that exist.</returns>
     public async Task<List<DynamoItem>> GetAsync(IEnumerable<DynamoKey> keys) =>
         (await ForEachAsync(keys, async key =>
@@ -222,4 +232,23 @@ internal sealed class IndexStore
         Concurrently.MapAsync(items, ShareOf(MaxEntriesInFlight), (item, _) => RetryAsync(() => request(item)), _stop);
 
     private int ShareOf(int inFlight) => (int)Math.Ceiling(inFlight * Share);
+
+    // A second copy of an entry does no harm, so a doubt needs no report.
+    private sealed class BlindPut : PagedWrite
+    {
+        private readonly IndexStore _store;
+
+        public BlindPut(DynamoKey entry, ReadOnlyMemory<byte> value, IndexStore store)
+            : base(entry, value.Length) => (Value, _store, Context) = (value, store, DynamoContext.None);
+
+        public ReadOnlyMemory<byte> Value { get; }
+
+        public override bool IsAbandoned => _store._stop.IsCancellationRequested;
+
+        public override BulkWrite Describe() => BulkWrite.Overwrite(Key, Value, _store.Majority);
+
+        public override void RaiseDoubt()
+        {
+        }
+    }
 }

@@ -76,7 +76,7 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
     public string? Failure => _answer is null ? _failure?.GetType().Name : (_answer as RequestFailed)?.Kind.ToString();
 
     /// <summary>The failure that the call ended with, as its caller sees it; null: none.</summary>
-    public Exception? Error => _answer is RequestFailed failed ? Failures.Of(failed, isWrite: Request is PutRequest)
+    public Exception? Error => _answer is RequestFailed failed ? Failures.Of(failed, isWrite: Request is WriteRequest)
         : _answer is null ? _failure : null;
 
     /// <summary>Set when the call begins; null: it does not go around a node that lags.</summary>
@@ -147,7 +147,7 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
 
     private CallRoute NewRoute()
     {
-        var route = new CallRoute(Request.Key, Request is PutRequest, options.ResendsPuts, Deadline, options.AttemptTimeout)
+        var route = new CallRoute(Request.Key, Request is WriteRequest, options.ResendsPuts, Deadline, options.AttemptTimeout)
         {
             Steering = Steering,
         };

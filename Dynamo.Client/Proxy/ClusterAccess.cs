@@ -11,6 +11,7 @@ using Dynamo.Core.Errors;
 using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
+using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 using Dynamo.Remoting;
@@ -203,10 +204,14 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     public StaleReads StaleOf(ClientRequest request) =>
         request.Stale == StaleReads.Allowed && IsLinearizable(request) ? StaleReads.Never : request.Stale;
 
-    /// <summary>The reply to a page that nodes of 0.15.0 would reject. It leaves all keys to single requests.</summary>
+    /// <summary>The reply to a page that the cluster would not serve. It leaves all keys to single requests.</summary>
     /// <returns>Null: the request may be sent.</returns>
-    public ClientReply? DeclineOf(ClientRequest request) =>
-        request is GetPageRequest && Directory!.State.Level < FeatureLevel.V0160 ? new GetPageReply(0, []) : null;
+    public ClientReply? DeclineOf(ClientRequest request) => request switch
+    {
+        GetPageRequest when !PageRules.AllowsReads(Directory!.State, request.BucketName) => new GetPageReply(0, []),
+        PutPageRequest when !PageRules.AllowsReads(Directory!.State, request.BucketName) => new PutPageReply(0, []),
+        _ => null,
+    };
 
     /// <summary>The refusal of a write that relies on siblings, in a bucket that would discard them.</summary>
     /// <returns>Null: the request may be sent.</returns>

@@ -68,6 +68,7 @@ internal sealed class Outbox
         {
             PutRequest put => put.Context.Length + put.ContentBytes + (put.Content?.Bytes ?? 0),
             QueryRequest query => query.Range.Lower.Length + (query.Range.Upper?.Length ?? 0),
+            PutPageRequest page => page.Bytes,
             GetPageRequest page => page.Keys.Sum(key => key.Encoded.Length + 2),
             ListRequest list => list.Prefix.Length + (list.Place.After?.Encoded.Length ?? 0),
             _ => 0,

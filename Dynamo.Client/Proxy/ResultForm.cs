@@ -39,6 +39,8 @@ internal static class ResultForm
 
     public static readonly ResultForm<GetPageReply> GetPage = new(reply => (GetPageReply)reply);
 
+    public static readonly ResultForm<PutPageReply> PutPage = new(reply => (PutPageReply)reply);
+
     private static ResultForm<DynamoResult<T>> Tried<T>(Func<ClientReply, T> of)
         where T : class => new(reply => new DynamoResult<T>(of(reply), null), failure => new DynamoResult<T>(null, failure));
 

@@ -14,7 +14,7 @@ internal static class SharedRequests
         (request.Quorum.IsMajority || (request.Quorum.IsNone && bucket.Quorum.R + bucket.Quorum.W > bucket.Quorum.N))
         && request switch
         {
-            GetRequest or QueryRequest or GetPageRequest { NeedsFirstPrimary: false } => true,
+            GetRequest or QueryRequest or PutPageRequest or GetPageRequest { NeedsFirstPrimary: false } => true,
             PutRequest { IsDelete: false, Terms: null or { Condition: PutCondition.None, Operation: null } } put =>
                 // Stamps of one clock need no second round (docs/decisions/replication.md).
                 bucket.Conflicts == ConflictMode.Siblings && !Outbox.IsLarge(put),

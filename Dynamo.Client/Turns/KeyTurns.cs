@@ -46,12 +46,23 @@ internal sealed class KeyTurns(ClientClock clock)
         {
             var replacesOthers = outcome.IsCompletedSuccessfully
                 && (await outcome.ConfigureAwait(false)).Error is not DynamoBadRequestException;
-            Leave(key, busy.Queue, turn, outcome, replacesOthers);
+            Leave(key, turn, outcome, replacesOthers);
         }
         // The caller's code may block, so it must not run on a thread that another operation has lent.
         if (!isFirst || caller != BlockedCaller.Current) await clock.Yield(caller);
         return await outcome.ConfigureAwait(false);
     }
+
+    /// <summary>Takes the turn of an idle key, for an operation on many keys. Call <see cref="End"/> afterwards.</summary>
+    /// <returns>Null: an operation on the key runs.</returns>
+    public Turn? TryBegin(DynamoKey key)
+    {
+        var turn = new Turn<object>(kind: null);
+        lock (_gate) return _busy.ContainsKey(key) || !Enter(key, turn).IsFirst ? null : turn;
+    }
+
+    /// <summary>Ends a turn that <see cref="TryBegin"/> has given.</summary>
+    public void End(DynamoKey key, Turn turn) => Dequeue(key, turn, replacesOthers: false).Next?.EndWait();
 
     /// <summary>The <see cref="KeyQueue.LastNumber"/> of a key whose turn the caller has.</summary>
     public long LastNumberOf(DynamoKey key)
@@ -96,16 +107,10 @@ internal sealed class KeyTurns(ClientClock clock)
         }
     }
 
-    private void Leave<T>(DynamoKey key, KeyQueue queue, Turn<T> turn, Task<DynamoResult<T>> outcome, bool replacesOthers)
+    private void Leave<T>(DynamoKey key, Turn<T> turn, Task<DynamoResult<T>> outcome, bool replacesOthers)
         where T : class
     {
-        IReadOnlyList<Turn> replaced;
-        Turn? next;
-        lock (_gate)
-        {
-            (replaced, next) = queue.End(turn, replacesOthers);
-            if (queue.IsEmpty) _busy.Remove(key);
-        }
+        var (replaced, next) = Dequeue(key, turn, replacesOthers);
         // These go first, so that their callers do not take on the next operation's calls.
         foreach (var earlier in replaced.Cast<Turn<T>>())
         {
@@ -113,6 +118,17 @@ internal sealed class KeyTurns(ClientClock clock)
             earlier.EndWait();
         }
         next?.EndWait();
+    }
+
+    private (IReadOnlyList<Turn> Replaced, Turn? Next) Dequeue(DynamoKey key, Turn turn, bool replacesOthers)
+    {
+        lock (_gate)
+        {
+            var queue = _busy[key].Queue;
+            var ended = queue.End(turn, replacesOthers);
+            if (queue.IsEmpty) _busy.Remove(key);
+            return ended;
+        }
     }
 
     private async Task WaitAsync(KeyQueue queue, Turn turn, TimeSpan maxWait, CancellationToken cancellation)

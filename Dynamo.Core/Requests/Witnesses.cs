@@ -1,6 +1,4 @@
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Linearizable;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
@@ -16,8 +14,7 @@ internal static class Witnesses
     public static List<NodeId>? Of(ClusterView view, StorageKey key, QuorumRules rules, SpareReads peers)
     {
         var state = view.State;
-        if (state.Level < FeatureLevel.V0160) return null;
-        if (state.BucketTable.Linearizable.Count > 0 && state.LinearizabilityOf(key.Bucket) != Linearizability.Off) return null;
+        if (!PageRules.AllowsReads(state, key.Bucket)) return null;
         var replicas = Placement.For(state, key, rules.N);
         if (replicas.IsChanging) return null;
         var participants = view.ParticipantsOf(replicas.Partition, rules.N).Participants;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Dynamo.Client;
+using Dynamo.Client.Bulk;
 using Dynamo.Client.Paging;
 using Dynamo.Client.Syntax;
 using Dynamo.Core.Listing;
@@ -60,7 +61,7 @@ internal sealed class QueryRoutes(NodeAccess node)
         },
         new("DELETE", Pattern, "deleteItems", "keys", "Deletes a page of a collection's items", DeleteAsync)
         {
-            Description = "Deletes the items that the same query finds, one by one. Pass `next` as `after` until it is "
+            Description = "Deletes the items that the same query finds. Pass `next` as `after` until it is "
                 + "missing. The request is not atomic, and safe to repeat. An empty prefix or bound is refused, "
                 + "and so is a bound that is not in the encoding of the sort keys.",
             Parameters = [.. Names.Key, .. DeleteOptions],
@@ -94,8 +95,7 @@ internal sealed class QueryRoutes(NodeAccess node)
             await ItemDeletes.JudgeBoundsAsync(node.Client, query, settings, http.RequestAborted);
         var page = await ReadPageAsync(http, text, query with { BoundsAreText = true }, settings);
         foreach (var item in page.Items) SortBounds.Require(query, item.Sort, isDelete: true);
-        var deleted = await ItemDeletes.DeleteAsync(
-            node.Client, page.Items.ToAsyncEnumerable(), settings, http.RequestAborted);
+        var deleted = await new ItemDeleter(node.Client, settings, http.RequestAborted).RunAsync(page.Items.ToAsyncEnumerable());
         await Answer.JsonAsync(http, new DeletedItemsDocument(deleted, page.Next), HttpJson.Plain.DeletedItemsDocument);
     }
 

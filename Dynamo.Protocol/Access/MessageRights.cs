@@ -15,6 +15,7 @@ internal static class MessageRights
         PutRequest put => rights.WhyNot(AccessRight.Write, put.Key),
         QueryRequest query => rights.WhyNot(AccessRight.Read, query.Key),
         GetPageRequest page => rights.WhyNot(AccessRight.Read, page.Keys),
+        PutPageRequest page => rights.WhyNot(AccessRight.Write, page.Items.Select(item => item.Key)),
         RemoteWait wait => rights.WhyNot(AccessRight.Write, wait.Key),
         // Their responses are redacted.
         ListRequest { Bucket: "" } or DirectoryRequest or LinkReportRequest => null,

@@ -64,7 +64,7 @@ internal abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides 
         {
             // An update of a data type reads first.
             PutRequest { Terms.Operation: not null } => Math.Max(quorum.NodesPerWrite, quorum.NodesPerRead),
-            PutRequest => quorum.NodesPerWrite,
+            WriteRequest => quorum.NodesPerWrite,
             _ => quorum.NodesPerRead,
         };
         if (needed >= quorum.N) return quorum.N;
@@ -88,14 +88,19 @@ internal sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quoru
     internal bool IsQueried { get; init; }
 }
 
+/// <summary>A request that may change keys, and so is not repeated as freely as a read.</summary>
+/// <param name="WriteId">Drawn at random by the client for each write; a resend keeps it.</param>
+internal abstract record WriteRequest(
+    long Id, StorageKey Key, ulong WriteId, QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded)
+    : ClientRequest(Id, Key, Quorum, TimeoutMs, IsForwarded);
+
 /// <summary>A put, or with <paramref name="IsDelete"/> a delete.</summary>
 /// <param name="Context">A sealed context as a get or put returned it; empty: the write has seen nothing and replaces nothing.</param>
-/// <param name="WriteId">Drawn at random by the client for each write; a resend keeps it.</param>
 /// <param name="Terms">Null for a plain put or delete.</param>
 internal sealed record PutRequest(
     long Id, StorageKey Key, ReadOnlyMemory<byte> Context, ReadOnlyMemory<byte> Value, bool IsDelete, ulong WriteId,
     QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded = false, PutTerms? Terms = null)
-    : ClientRequest(Id, Key, Quorum, TimeoutMs, IsForwarded)
+    : WriteRequest(Id, Key, WriteId, Quorum, TimeoutMs, IsForwarded)
 {
     public override string Operation => IsDelete ? "delete" : Terms?.Operation is null ? "put" : "update";
 

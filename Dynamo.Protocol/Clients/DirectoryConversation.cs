@@ -72,6 +72,8 @@ internal sealed record RequestLimits(int MaxKeyBytes, int MaxValueBytes)
         PutRequest put => Validate(put.Key, put.ContentBytes) ?? ValidateContext(put),
         QueryRequest query => ValidateBounds(query.Range) ?? Validate(query.Key, 0),
         GetPageRequest page => Validate(page.Keys.MaxBy(key => key.KeyBytes), 0),
+        PutPageRequest page =>
+            Validate(page.Items.MaxBy(item => item.Key.KeyBytes).Key, page.Items.Max(item => item.Value.Length)),
         ListRequest list => ValidatePrefix(list.Prefix.Length) ?? ValidatePlace(list.Place),
         _ => Validate(request.Key, 0),
     };

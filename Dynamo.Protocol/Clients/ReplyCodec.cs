@@ -11,7 +11,7 @@ namespace Dynamo.Protocol;
 internal static class ReplyCodec
 {
     private const byte Got = 1, Done = 2, GotPart = 4, GotData = 5, DoneOnTerms = 6, Listed = 8;
-    private const byte FailedWithCode = 10, Queried = 12, GotPage = 14;
+    private const byte FailedWithCode = 10, Queried = 12, GotPage = 14, DonePage = 15;
 
     // Prefix of a get's reply.
     private const byte WithMetadata = 9;
@@ -94,6 +94,11 @@ internal static class ReplyCodec
             case GetPageReply page:
                 BeginGotPage(to, page.Id, page.Gots.Length);
                 foreach (var row in page.Gots) to.Nullable(row, WriteReply);
+                break;
+            case PutPageReply page:
+                to.Byte(DonePage);
+                to.Count(page.Id);
+                to.List(page.AreStored, to.Bool);
                 break;
             case EncodedReply encoded: to.Append(encoded.Bytes.Span); break;
             case RequestFailed failed: Write(to, failed); break;
@@ -211,6 +216,7 @@ internal static class ReplyCodec
                 var items = from.List(2, static (ref item) => new QueriedItem(item.Bytes(), item.Nullable(ReadGot)));
                 return new QueryReply(id, items, from.Bytes(), from.Int());
             case GotPage: return new GetPageReply(id, from.List(1, static (ref row) => row.Nullable(ReadGot)));
+            case DonePage: return new PutPageReply(id, from.List(1, static (ref item) => item.Bool()));
             case FailedWithCode: return ReadFailure(ref from, id);
             default:
                 throw new MalformedBytesException($"unknown reply kind {kind}");

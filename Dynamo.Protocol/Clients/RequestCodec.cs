@@ -27,7 +27,7 @@ internal static class RequestCodec
     private const byte RequiresLinearizable = 14;
 
     // From feature level 0.16.0.
-    private const byte GetPage = 15;
+    private const byte GetPage = 15, PutPage = 16;
 
     // A flag in the kind, which is always set. The two bits below it hold StaleReads.
     private const byte WantsCodes = 0x80;
@@ -83,6 +83,13 @@ internal static class RequestCodec
             to.Byte((byte)(flags | GetPage));
             to.Count(gets.Id);
             PageCodec.Write(to, gets);
+            return;
+        }
+        if (request is PutPageRequest puts)
+        {
+            to.Byte((byte)(flags | PutPage));
+            to.Count(puts.Id);
+            PageCodec.Write(to, puts);
             return;
         }
         if (request is ListRequest list)
@@ -175,11 +182,12 @@ internal static class RequestCodec
     private static ClientRequest ReadRequest(ref ByteReader from, byte flagged)
     {
         var (kind, stale) = (flagged & KindMask, (StaleReads)((flagged & ~WantsCodes) >> StaleShift));
-        if (kind is not ((>= Get and <= PutOnTerms) or GetContext or (>= List and <= GetForwarded) or GetPage)
+        if (kind is not ((>= Get and <= PutOnTerms) or GetContext or (>= List and <= GetForwarded) or GetPage or PutPage)
             || stale > (kind is Get or List or Query or GetQueried ? StaleReads.Allowed : StaleReads.Never))
             throw new MalformedBytesException($"unknown request kind {flagged}");
         var id = from.Count();
         if (kind == GetPage) return PageCodec.ReadGets(ref from, id);
+        if (kind == PutPage) return PageCodec.ReadPuts(ref from, id);
         if (kind is List or ListAll)
             return new ListRequest(
                 id, ReadPlace(ref from), from.Text(), from.Bytes(), from.Int(), ReadQuorum(ref from), from.Int())

@@ -13,6 +13,8 @@ namespace Dynamo.Storage.Store;
 /// </summary>
 internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOptions options)
 {
+    private const int MinRecordsToSort = 32;
+
     private readonly Dictionary<RecordKey, (Record Before, Record After)> _records = [];
     private readonly Dictionary<string, (long Keys, long Bytes)> _buckets = [];
     private readonly List<(StorageKey Key, ulong Digest, Range Row)> _written = [];
@@ -168,7 +170,9 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
     /// <returns>Null: the transaction changes nothing.</returns>
     public Committed? Seal(StoreState committed)
     {
-        foreach (var (key, (before, after)) in _records) Stage(key, before, after);
+        // A memtable takes rows much faster in their order.
+        var records = _records.Count < MinRecordsToSort ? _records.AsEnumerable() : _records.OrderBy(row => row.Key.Key.Token.Value);
+        foreach (var (key, (before, after)) in records) Stage(key, before, after);
         _records.Clear();
         if (_minted.Count > 0) State.JournalHead = WriteJournal.Append(Batch, State.JournalHead, _minted);
         if (!ForcesSync && Batch.Edits.IsEmpty && State with { Commits = committed.Commits } == committed) return null;
