@@ -18,6 +18,11 @@ internal sealed record DataSet(int Keys, int ValueBytes)
     /// <summary>Values are random bytes. Otherwise they compress to half.</summary>
     public bool IsIncompressible { get; init; }
 
+    /// <summary>The size of a bulk job.</summary>
+    public int Records { get; init; }
+
+    public int RecordBytes { get; init; }
+
     // Scrambled, so that a store that sorts by key does not see the load as a sequence of appends.
     public static string KeyOf(int number) => $"key-{(uint)number * 2654435761:x8}";
 

@@ -69,8 +69,8 @@ internal sealed class Contender : IAsyncDisposable
                 if (client is not PostgresClient postgres) return new(rival.Title, system, client);
                 return new(rival.Title, system, client)
                 {
-                    Features = new PostgresFeatures(postgres),
-                    BulkJobs = new PostgresBulkJobs(postgres, addresses[0]),
+                    Features = new PostgresFeatures(postgres, build.MemoryMiB),
+                    BulkJobs = new PostgresBulkJobs(postgres, addresses[0], data),
                 };
             }
             var product = $"AkkaDynamo {build.Label}".TrimEnd();

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Dynamo.Bench.Large;
 using Dynamo.Bench.Processes;
+using Dynamo.Bench.Product;
 
 namespace Dynamo.Bench.Rivals;
 
@@ -21,6 +22,9 @@ internal static class RivalsCommand
         var keys = BenchOptions.Number("--keys", "Keys to load.", 2000, 1000, MaxKeys);
         var garageKeys = BenchOptions.Number("--garage-keys", "Max keys for Garage.", MaxKeys, 1000, MaxKeys);
         var valueBytes = BenchOptions.Number("--value-bytes", "Bytes of a value.", 100, 16, 1 << 16);
+        var records = BenchOptions.Number("--records", "Records of a bulk job.", 200_000, 1000, MaxKeys);
+        var recordBytes = BenchOptions.Number("--record-bytes", "Bytes of their values.", 200, 16, 1 << 16);
+        var nodes = BenchOptions.Number("--nodes", "Nodes of the product.", ProductNodes.Nodes, ProductNodes.Nodes, 9);
         var rounds = BenchOptions.Number("--rounds", "Turns of 2 s in each phase.", 5, 1, 100);
         var warmUp = BenchOptions.Number("--warm-up", "Seconds of load on the product before all rows, and before each feature.", 32, 0, 3600);
         var memory = BenchOptions.Number("--memory", "MiB per node of the product and PostgreSQL.", 512, 128, 1 << 20);
@@ -28,16 +32,21 @@ internal static class RivalsCommand
         var svg = new Option<string?>("--svg") { Description = "Also draw the rates into this file." };
         var command = new Command("rivals", "Measures the product beside PostgreSQL, Valkey and Garage.")
         {
-            systems.Option, rows.Option, keys, garageKeys, valueBytes, rounds, warmUp, memory, folders, svg,
+            systems.Option, rows.Option, keys, garageKeys, valueBytes, records, recordBytes, rounds, warmUp, memory,
+            nodes, folders, svg,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
             var chosenRows = rows.Of(parsed);
-            var builds = BuildsOf(parsed.GetValue(folders), parsed.GetValue(memory));
+            var builds = BuildsOf(parsed.GetValue(folders), parsed.GetValue(memory), parsed.GetValue(nodes));
             var chart = parsed.GetValue(svg);
             if (chart is not null) CheckChartPath(chart);
             var names = Installed(systems.Of(parsed));
-            var data = new DataSet(parsed.GetValue(keys), parsed.GetValue(valueBytes));
+            var data = new DataSet(parsed.GetValue(keys), parsed.GetValue(valueBytes))
+            {
+                Records = parsed.GetValue(records),
+                RecordBytes = parsed.GetValue(recordBytes),
+            };
             var garageData = data with { Keys = Math.Min(data.Keys, parsed.GetValue(garageKeys)) };
             await PrintConditionsAsync(names, data);
             var warmUpTime = TimeSpan.FromSeconds(parsed.GetValue(warmUp));
@@ -64,11 +73,11 @@ internal static class RivalsCommand
         return command;
     }
 
-    private static Build[] BuildsOf(string? folders, int memoryMiB)
+    private static Build[] BuildsOf(string? folders, int memoryMiB, int nodes)
     {
         var builds = Build.ParseAll(folders);
         if (builds is [var only]) builds = [only with { Label = null }];
-        return [.. builds.Select(build => build with { MemoryMiB = memoryMiB })];
+        return [.. builds.Select(build => build with { MemoryMiB = memoryMiB, Nodes = nodes })];
     }
 
     private static void CheckChartPath(string path)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Dynamo.Bench.Large;
+using Dynamo.Bench.Load;
 
 namespace Dynamo.Bench.Rivals;
 
@@ -52,10 +53,13 @@ internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int round
     private async Task MeasureFeatureAsync(FeatureRow row)
     {
         var requests = new Dictionary<LoadedSystem, Func<int, Task>>();
+        var writes = new Dictionary<LoadedSystem, Func<int, Task>>();
         await _turns.EachAsync(async system =>
         {
-            if (_contenderOf[system].Features is { } features && await features.PrepareAsync(row.Id) is { } request)
-                requests[system] = request;
+            if (_contenderOf[system].Features is not { } features || await features.PrepareAsync(row.Request) is not { } request) return;
+            var write = row.Writes is null ? null : await features.PrepareAsync(row.Writes);
+            if (write is not null) writes[system] = write;
+            if (write is not null || row.Writes is null) requests[system] = request;
         });
         var turns = new Turns([.. requests.Keys]);
         // Each feature has code of its own to compile.
@@ -67,11 +71,22 @@ internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int round
         {
             var usual = system.InFlight;
             system.InFlight = row.InFlight;
+            var writing = writes.TryGetValue(system, out var write) ? WriteAsync(write, time) : Task.CompletedTask;
             var done = await system.RunOnNumbersAsync(Task.Delay(time), FeatureRow.Keys, requests[system]);
+            await writing;
             system.InFlight = usual;
             return done;
         }
     }
+
+    private static Task<bool[]> WriteAsync(Func<int, Task> write, TimeSpan time) => FixedRate.RunAsync(
+        FeatureRow.WritesPerSecond, (int)(FeatureRow.WritesPerSecond * time.TotalSeconds),
+        async _ =>
+        {
+            await write(Random.Shared.Next(FeatureRow.Keys));
+            return true;
+        },
+        CancellationToken.None);
 
     // The CPU time of the commands is not counted, so the row shows only the rates.
     private async Task MeasureBulkAsync(BulkRow row)
@@ -84,7 +99,7 @@ internal sealed class RivalsTable(IReadOnlyList<Contender> contenders, int round
         {
             var job = await _contenderOf[system].BulkJobs!.PrepareAsync(row.Id, $"run_{Guid.NewGuid():n}");
             await system.SettleAsync();
-            return await system.TimeAsync(BulkRow.Records, job);
+            return await system.TimeAsync(system.Data.Records, job);
         }
     }
 

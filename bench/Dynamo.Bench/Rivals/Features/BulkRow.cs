@@ -7,8 +7,6 @@ namespace Dynamo.Bench.Rivals;
 /// <param name="Id">Its name in `--rows`.</param>
 internal sealed record BulkRow(string Id, string Title)
 {
-    public const int Records = 200_000;
-
     // A backup copies all data, so it comes before the rows that add more.
     public static IReadOnlyList<BulkRow> All { get; } =
     [
@@ -16,17 +14,18 @@ internal sealed record BulkRow(string Id, string Title)
         new("backup", "Records backed up"),
         new("restore", "Records restored"),
         new("import", "Records imported"),
+        new("write-all", "Records stored by WriteAllAsync"),
         new("feed", "Events read from a feed"),
         new("range-delete", "Items deleted by range"),
     ];
 
-    /// <summary>Writes the records as CSV, with values of 200 characters.</summary>
+    /// <summary>Writes the records as CSV.</summary>
     /// <returns>The file's path.</returns>
-    public static string WriteCsv(string folder)
+    public static string WriteCsv(string folder, DataSet data)
     {
         var path = Path.Combine(folder, "records.csv");
-        var lines = Enumerable.Range(0, Records)
-            .Select(record => $"{DataSet.KeyOf(record)},{RandomNumberGenerator.GetHexString(200)}");
+        var lines = Enumerable.Range(0, data.Records)
+            .Select(record => $"{DataSet.KeyOf(record)},{RandomNumberGenerator.GetHexString(data.RecordBytes)}");
         File.WriteAllLines(path, lines.Prepend("k,v"));
         return path;
     }

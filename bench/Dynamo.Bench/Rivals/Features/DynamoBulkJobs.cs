@@ -1,5 +1,6 @@
 using Dynamo.Bench.Large;
 using Dynamo.Bench.Product;
+using Dynamo.Cli.Bench;
 using Dynamo.Client;
 using static Dynamo.Bench.Rivals.BulkRow;
 
@@ -15,12 +16,14 @@ internal sealed class DynamoBulkJobs(LoadedSystem system, CancellationToken canc
     private string? _csv;
     private LoadedSystem? _restored;
 
+    private int Records => system.Data.Records;
+
     public async Task<Func<Task>> PrepareAsync(string row, string name)
     {
         await StopRestoredAsync();
         if (_csv is null)
         {
-            _csv = WriteCsv(_folder.FullName);
+            _csv = WriteCsv(_folder.FullName, system.Data);
             await ImportAsync(Source);
         }
         var path = Path.Combine(_folder.FullName, name);
@@ -33,6 +36,10 @@ internal sealed class DynamoBulkJobs(LoadedSystem system, CancellationToken canc
                 var empty = _restored = await LoadedSystem.StartAsync("dynamo-durable", system.Build, system.Data, cancellation);
                 return () => RunAsync(empty, "admin", "restore", path);
             case "import": return () => ImportAsync(name);
+            case "write-all":
+                var value = BenchValue.Next(system.Data.RecordBytes);
+                var writes = Enumerable.Range(0, Records).Select(record => BulkWrite.Overwrite(new(DataSet.KeyOf(record), name), value));
+                return () => system.Dynamo.WriteAllAsync(writes, cancellation: cancellation);
             case "feed":
                 await _cluster.AddFeedAsync(name);
                 var cursor = (await WatchAsync(name, DynamoWatch.Now).LastAsync(cancellation)).Cursor;
@@ -40,8 +47,9 @@ internal sealed class DynamoBulkJobs(LoadedSystem system, CancellationToken canc
                 return async () => Expect(await WatchAsync(name, cursor).SelectMany(page => page.Changes).LongCountAsync());
             default:
                 var items = new DynamoKey("k", name);
-                await system.ForEachNumberAsync(0, Records, item =>
-                    system.Dynamo.PutAsync(items with { Sort = $"{item:d9}" }, system.Data.NextValue(), DynamoContext.None));
+                await system.Dynamo.WriteAllAsync(
+                    Enumerable.Range(0, Records).Select(item => BulkWrite.Overwrite(items with { Sort = $"{item:d9}" }, system.Data.NextValue())),
+                    cancellation: cancellation);
                 return async () => Expect(await system.Dynamo.DeleteItemsAsync(new(items)));
         }
     }
@@ -53,7 +61,7 @@ internal sealed class DynamoBulkJobs(LoadedSystem system, CancellationToken canc
         _folder.Delete(recursive: true);
     }
 
-    private static void Expect(long found)
+    private void Expect(long found)
     {
         if (found < Records) throw new BenchException($"dynamo: {found} records in place of {Records}");
     }

@@ -1,5 +1,6 @@
 using System.Text;
 using Dynamo.Bench.Large;
+using Dynamo.Cli.Bench;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Client.DataTypes;
@@ -43,11 +44,26 @@ internal sealed class DynamoFeatures(LoadedSystem system) : IFeatures
                 return row == "map-get"
                     ? key => _client.GetMapAsync(new($"k{key % Sets}", "maps"))
                     : key => IncrementFieldsAsync(key % Sets, [key % SetSize]);
+            case "batch-get":
+                await system.ForEachNumberAsync(0, Keys, OverwriteAsync);
+                return async key => Expect(Batch, (await _client.GetBatchAsync(BatchFrom(key))).Count(got => got.IsFound));
             case "query":
-                var items = new DynamoKey("k", "items");
-                await system.ForEachNumberAsync(0, Items, item => _client.OverwriteAsync(items with { Sort = $"{item:d6}" }, _value));
-                return async key => Expect(
-                    Page, (await _client.QueryPageAsync(new(items) { From = $"{key % (Items - Page):d6}", Limit = Page })).Items.Count);
+                await system.ForEachNumberAsync(0, Items, OverwriteItemAsync);
+                return key => QueryAsync(new(new("k", "items")) { From = $"{key % (Items - Page):d6}" });
+            case "item-overwrite": return OverwriteItemAsync;
+            case "latest":
+                await LoadItemsAsync("series", Series, Page, _value);
+                return key => QueryAsync(new(new($"k{key % Series}", "series")) { Descending = true });
+            case "append":
+                return key => _client.PutAsync(
+                    new($"k{key % Series}", "series") { Sort = $"{Page + NextId():d6}" }, _value, DynamoContext.None);
+            case "cold-query":
+                var collections = ColdCollections(system.Build.MemoryMiB);
+                await LoadItemsAsync("cold", collections, ColdItemsPerCollection, BenchValue.Next(ColdItemBytes));
+                return key => QueryAsync(new(new($"k{key % collections}", "cold"))
+                {
+                    From = $"{Random.Shared.Next(ColdItemsPerCollection - Page):d6}",
+                });
             default:
                 await _admin.DeclareIndexAsync(Contact, "people", "mail", new("mail"), Limit);
                 await system.ForEachNumberAsync(0, Items, WritePersonAsync);
@@ -63,6 +79,21 @@ internal sealed class DynamoFeatures(LoadedSystem system) : IFeatures
     private static void Expect(int expected, int found)
     {
         if (found != expected) throw new BenchException($"dynamo: {found} results in place of {expected}");
+    }
+
+    private static IEnumerable<DynamoKey> BatchFrom(int key) =>
+        Enumerable.Range(key % (Keys - Batch), Batch).Select(next => new DynamoKey($"k{next}", "plain"));
+
+    private async Task QueryAsync(DynamoQuery query) =>
+        Expect(Page, (await _client.QueryPageAsync(query with { Limit = Page })).Items.Count);
+
+    private Task OverwriteItemAsync(int key) => _client.OverwriteAsync(new("k", "items") { Sort = $"{key % Items:d6}" }, _value);
+
+    private async Task LoadItemsAsync(string bucket, int collections, int itemsEach, byte[] value)
+    {
+        await _client.WriteAllAsync(Enumerable.Range(0, collections * itemsEach).Select(item =>
+            BulkWrite.Overwrite(new($"k{item / itemsEach}", bucket) { Sort = $"{item % itemsEach:d6}" }, value)));
+        await system.SettleAsync();
     }
 
     private Task OverwriteAsync(int key) => _client.OverwriteAsync(new($"k{key}", "plain"), _value);

@@ -4,7 +4,9 @@ namespace Dynamo.Bench.Rivals;
 /// <param name="Id">Its name in `--rows`.</param>
 internal sealed record FeatureRow(string Id, string Title, int InFlight)
 {
-    public const int Keys = 20_000, Items = 10_000, Page = 20, Sets = 64, SetSize = 1000;
+    public const int Keys = 20_000, Items = 10_000, Page = 20, Batch = 100, Sets = 64, SetSize = 1000;
+    public const int Series = 10_000, WritesPerSecond = 1000;
+    public const int ColdItemBytes = 1000, ColdItemsPerCollection = 1000;
 
     /// <summary>Each of the <see cref="Items"/> indexed records has one of these terms.</summary>
     public const int Terms = Items / Page;
@@ -19,10 +21,24 @@ internal sealed record FeatureRow(string Id, string Title, int InFlight)
         new("map-get", "Gets of a map of 1,000", 8),
         new("map-update", "Increments in such a map", 8),
         new("query", "Queries of 20 items", 64),
+        new("query-writes", "The same beside overwrites", 64) { Request = "query", Writes = "item-overwrite" },
+        new("latest", "The latest 20 items, beside appends", 64) { Writes = "append" },
+        new("cold-query", "Queries on four times the cache", 64),
+        new("batch-get", "Gets of 100 keys in a batch", 8),
         new("listing", "Listings of 20,000 keys", 1),
         new("lookup", "Index lookups of 20 records", 16),
+        new("lookup-writes", "The same beside overwrites", 16) { Request = "lookup", Writes = "indexed-overwrite" },
         new("indexed-overwrite", "Overwrites in an indexed bucket", 64),
     ];
+
+    /// <summary>The request that is measured.</summary>
+    public string Request { get; private init; } = Id;
+
+    /// <summary>The request that runs beside it, <see cref="WritesPerSecond"/> times a second. Null: none does.</summary>
+    public string? Writes { get; private init; }
+
+    /// <summary>So many collections take over four times the record cache, which is at most a tenth of a small node.</summary>
+    public static int ColdCollections(int memoryMiB) => memoryMiB * 2 / 5;
 }
 
 /// <summary>The requests of the <see cref="FeatureRow"/>s in one system.</summary>

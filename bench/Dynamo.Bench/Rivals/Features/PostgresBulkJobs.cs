@@ -1,3 +1,4 @@
+using Dynamo.Bench.Large;
 using Dynamo.Bench.Processes;
 using Npgsql;
 using static Dynamo.Bench.Rivals.BulkRow;
@@ -5,7 +6,7 @@ using static Dynamo.Bench.Rivals.BulkRow;
 namespace Dynamo.Bench.Rivals;
 
 /// <summary>The bulk jobs by `COPY`, `pg_dump` and `pg_restore`. A feed is an outbox table that is read in pages.</summary>
-internal sealed class PostgresBulkJobs(PostgresClient client, string port) : IBulkJobs
+internal sealed class PostgresBulkJobs(PostgresClient client, string port, DataSet data) : IBulkJobs
 {
     private const string Source = "records";
     private const int FeedPage = 1000;
@@ -17,7 +18,7 @@ internal sealed class PostgresBulkJobs(PostgresClient client, string port) : IBu
     {
         if (_csv is null)
         {
-            _csv = WriteCsv(_folder.FullName);
+            _csv = WriteCsv(_folder.FullName, data);
             await CreateAsync(Source);
             await ImportAsync(Source);
         }
@@ -30,7 +31,7 @@ internal sealed class PostgresBulkJobs(PostgresClient client, string port) : IBu
                 await BackUpAsync(path);
                 await client.WriteAsync($"create database {name}");
                 return () => RunAsync("pg_restore", "-d", name, path);
-            case "import":
+            case "import" or "write-all":
                 await CreateAsync(name);
                 return () => ImportAsync(name);
             default:
@@ -59,7 +60,7 @@ internal sealed class PostgresBulkJobs(PostgresClient client, string port) : IBu
 
     private async Task ReadFeedAsync(string table)
     {
-        for (var after = 0L; after < Records; after += FeedPage)
+        for (var after = 0L; after < data.Records; after += FeedPage)
         {
             var cursor = new NpgsqlParameter<long> { TypedValue = after };
             await client.ReadAllAsync($"select s, k, v from {table} where s > $1 order by s limit {FeedPage}", cursor);

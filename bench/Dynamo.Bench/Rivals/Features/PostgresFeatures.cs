@@ -4,7 +4,7 @@ using static Dynamo.Bench.Rivals.FeatureRow;
 namespace Dynamo.Bench.Rivals;
 
 /// <summary>Each feature as one prepared statement. A repeatable update is one that also inserts its id.</summary>
-internal sealed class PostgresFeatures(PostgresClient client) : IFeatures
+internal sealed class PostgresFeatures(PostgresClient client, int memoryMiB) : IFeatures
 {
     private const string Once =
         "with line as (insert into lines values ($1, 1) on conflict do nothing returning cents) "
@@ -36,6 +36,9 @@ internal sealed class PostgresFeatures(PostgresClient client) : IFeatures
     {
         if (!_isLoaded) await client.WriteAsync(Schema);
         _isLoaded = true;
+        if (row == "latest") await CreateItemsAsync("series", Series, Page, "repeat('x', 100)");
+        var collections = ColdCollections(memoryMiB);
+        if (row == "cold-query") await CreateItemsAsync("cold", collections, ColdItemsPerCollection, $"repeat('x', {ColdItemBytes})");
         await client.WriteAsync("vacuum analyze");
         return row switch
         {
@@ -49,6 +52,17 @@ internal sealed class PostgresFeatures(PostgresClient client) : IFeatures
                 "update maps set n = n + 1 where k = $1 and f = $2", Number(key % Sets), Text($"field-{key % SetSize:d8}")),
             "query" => key => client.ReadAllAsync(
                 $"select s, v from entries where k = 0 and s >= $1 order by s limit {Page}", Number(key % (Items - Page))),
+            "item-overwrite" => key =>
+                client.WriteAsync("update entries set v = repeat('y', 100) where k = 0 and s = $1", Number(key % Items)),
+            "latest" => key =>
+                client.ReadAllAsync($"select s, v from series where k = $1 order by s desc limit {Page}", Number(key % Series)),
+            "append" => key => client.WriteAsync(
+                "insert into series values ($1, $2, repeat('x', 100))", Number(key % Series),
+                Number(Page + Interlocked.Increment(ref _lastId))),
+            "cold-query" => key => client.ReadAllAsync(
+                $"select s, v from cold where k = $1 and s >= $2 order by s limit {Page}", Number(key % collections),
+                Number(Random.Shared.Next(ColdItemsPerCollection - Page))),
+            "batch-get" => key => client.ReadAllAsync("select k, v from plain where k = any($1)", BatchFrom(key)),
             "listing" => _ => client.ReadAllAsync("select k from plain order by k"),
             "lookup" => key => client.ReadAllAsync("select k, v from people where v->>'mail' = $1", Text($"m{key % Terms}")),
             _ => key => client.WriteAsync(
@@ -57,6 +71,15 @@ internal sealed class PostgresFeatures(PostgresClient client) : IFeatures
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private Task<int> CreateItemsAsync(string table, int collections, int itemsEach, string value) => client.WriteAsync($"""
+        create table {table} as select k, s, {value} v
+        from generate_series(0, {collections - 1}) k, generate_series(0, {itemsEach - 1}) s order by k, s;
+        alter table {table} add primary key (k, s)
+        """);
+
+    private static NpgsqlParameter<long[]> BatchFrom(int key) =>
+        new() { TypedValue = [.. Enumerable.Range(key % (Keys - Batch), Batch).Select(next => (long)next)] };
 
     private static NpgsqlParameter<long> Number(long value) => new() { TypedValue = value };
 
