@@ -21,7 +21,7 @@ public sealed class BulkWrite
 
     /// <summary>Replaces the key's values, like <see cref="IDynamoClient.OverwriteAsync"/>.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="value">Must stay unchanged until the bulk call has ended, so do not reuse its buffer.</param>
+    /// <param name="value">The bulk call copies it when it takes the write from its stream.</param>
     /// <param name="settings">Overrides of the bucket's options.</param>
     public static BulkWrite Overwrite(DynamoKey key, ReadOnlyMemory<byte> value, RequestSettings? settings = null) =>
         new(key, value, isRemove: false, settings);
@@ -29,6 +29,9 @@ public sealed class BulkWrite
     /// <summary>Deletes the key's values, like <see cref="IDynamoClient.RemoveAsync"/>.</summary>
     public static BulkWrite Remove(DynamoKey key, RequestSettings? settings = null) =>
         new(key, default, isRemove: true, settings);
+
+    internal BulkWrite WithOwnValue() =>
+        Value.IsEmpty || Settings is { Library.OwnsValue: true } ? this : Overwrite(Key, Value.ToArray(), Settings);
 }
 
 /// <summary>The writes of a bulk call that have ended. They are always a prefix of the stream.</summary>

@@ -28,16 +28,18 @@ public static class BulkWrites
         options ??= new();
         if (options.MaxInFlight < 1)
             throw new ArgumentOutOfRangeException(nameof(options), options.MaxInFlight, "MaxInFlight must be at least 1");
-        var writer = new BulkWriter<BulkWrite>(client.Clock, write => (write.Key, write.Value.Length), WriteAsync)
+        var writer = new BulkWriter<TakenWrite>(
+            client.Clock, write => (write.Copy.Key, write.Copy.Value.Length), (write, doubt) => WriteAsync(write.Copy, doubt))
         {
             MaxInFlight = options.MaxInFlightOf(client),
-            Pages = client.Undecorated is { } own ? (own, write => write) : null,
-            Check = write => client.Undecorated?.RefusalOf(write.Key, write.Value.Length),
+            Pages = client.Undecorated is { } own ? (own, write => write.Copy) : null,
+            Check = write => client.Undecorated?.RefusalOf(write.Copy.Key, write.Copy.Value.Length),
             MaxRejections = options.OnFailure is null ? 1 : int.MaxValue,
             RetryFor = options.RetryFor,
         };
         var done = default(BulkProgress);
-        await writer.RunAsync(writes, Report, cancellation).ConfigureAwait(false);
+        var taken = writes.Select(write => new TakenWrite(write, write.WithOwnValue()));
+        await writer.RunAsync(taken, (write, outcome) => Report(write.Given, outcome), cancellation).ConfigureAwait(false);
         return done;
 
         Task WriteAsync(BulkWrite write, Doubt doubt)
@@ -71,4 +73,7 @@ public static class BulkWrites
         this IDynamoClient client, IEnumerable<BulkWrite> writes, BulkOptions? options = null,
         CancellationToken cancellation = default) =>
         client.WriteAllAsync(NotNull.Of(writes).ToAsyncEnumerable(), options, cancellation);
+
+    // A write waits for its page, and meanwhile the stream may reuse its buffer.
+    private sealed record TakenWrite(BulkWrite Given, BulkWrite Copy);
 }
