@@ -29,11 +29,13 @@ public sealed partial class DynamoClient
     public async IAsyncEnumerable<DynamoKey> ListAsync(
         string bucket, ReadOnlyMemory<byte> prefix = default, RequestSettings? settings = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        settings = RequestSettings.Unmarked(settings);
-        for (string? token = ""; token is not null;)
+        CheckListedBucket(bucket);
+        var requests = RequestsOf(bucket, prefix, RequestSettings.Unmarked(settings), cancellation);
+        for (ListPlace? place = ListPlace.Start; place is { } at;)
         {
-            (var keys, token) = await ListPageAsync(bucket, prefix, token, KeysPerPage, settings, cancellation).ConfigureAwait(false);
-            foreach (var key in keys) yield return key;
+            var reply = await requests.ReadAsync(at, KeysPerPage).ConfigureAwait(false);
+            foreach (var key in reply.Keys) yield return DynamoKey.OfEncoded(bucket, key.Encoded);
+            place = reply.Next;
         }
     }
 
@@ -52,14 +54,12 @@ public sealed partial class DynamoClient
     public async Task<ListPage> ListPageAsync(
         string bucket, ReadOnlyMemory<byte> prefix, string token, int max = KeysPerPage, RequestSettings? settings = null, CancellationToken cancellation = default)
     {
-        ArgumentNullException.ThrowIfNull(bucket);
-        if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new DynamoBadRequestException(reason);
+        CheckListedBucket(bucket);
         if (max is < 1 or > KeysPerPage) throw new DynamoBadRequestException($"the page size must be between 1 and {KeysPerPage} (got {max})");
         var (keys, began, mayBeStale) = (new List<DynamoKey>(), Now, false);
         var scope = ListToken.ScopeOf(bucket, prefix.Span);
         ListPlace? start = ListToken.PlaceOf(token, scope), place = start;
-        // Requests that were sent ahead outlive even a call that succeeds, so they get a copy of the prefix.
-        var (dead, requests) = (0, RequestsOf(bucket, prefix.ToArray(), settings, cancellation));
+        var (dead, requests) = (0, RequestsOf(bucket, prefix, settings, cancellation));
         do
         {
             try
@@ -134,8 +134,16 @@ public sealed partial class DynamoClient
     private ListAhead RequestsOf(string bucket, ReadOnlyMemory<byte> prefix, RequestSettings? settings, CancellationToken cancellation)
     {
         var asked = settings ?? RequestSettings.Default;
+        // Requests that were sent ahead outlive even a call that succeeds, so they get a copy of the prefix.
+        var start = prefix.ToArray();
         return new(Ring, (place, max) => AskAsync(
-            ResultForm.List, new ListRequest(0, place, bucket, prefix, max, asked, 0) { Stale = asked.Stale }, asked, cancellation));
+            ResultForm.List, new ListRequest(0, place, bucket, start, max, asked, 0) { Stale = asked.Stale }, asked, cancellation));
+    }
+
+    private static void CheckListedBucket(string bucket)
+    {
+        ArgumentNullException.ThrowIfNull(bucket);
+        if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new DynamoBadRequestException(reason);
     }
 
     private static string? TokenOf(ListPlace? next, ulong scope) => next is { } place ? ListToken.Of(place, scope) : null;

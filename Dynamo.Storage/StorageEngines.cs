@@ -55,7 +55,7 @@ internal static class StorageEngines
             ReserveBytes = settings.ReserveBytes,
             CacheBytes = caches.RecordCacheBytes,
             DigestCacheBytes = caches.DigestCacheBytes,
-            NameCacheBytes = Environment.GetEnvironmentVariable("NO_RUNS") is null ? caches.NameCacheBytes : 0,
+            NameCacheBytes = caches.NameCacheBytes,
             ReadThreads = memory.ReadThreads,
         };
         var backend = DiskBackend.Open(folder, options);

@@ -112,6 +112,7 @@ internal sealed class PageReader(IStorageEngine engine, ExpiryClock clock, bool 
     {
         var room = new ByteBudget(MaxKeysPageBytes);
         var rows = new List<(ulong, WrittenRow)>(read.Keys.Length);
+        engine.Prefetch([.. read.Keys.OfType<StorageKey>()], isDigestOnly: false);
         var keys = mayWait && engine.HasSlowReads
             ? engine.Preloading(read.Keys, key => key is { } known ? new KeyRead(new RecordKey(known)) : null)
             : read.Keys;
@@ -175,8 +176,12 @@ internal sealed class PageReader(IStorageEngine engine, ExpiryClock clock, bool 
     private IReadOnlyList<StorageKey>? NamesOf(StorageKey item, SortRange range, int max) =>
         mayWait ? engine.ListItems(item, range, max) : engine.FindItems(item, range, max);
 
-    private IEnumerable<StorageKey> Preloading(IReadOnlyList<StorageKey> items, bool isDigestOnly) =>
-        mayWait && engine.HasSlowReads ? engine.Preloading(items, item => new(new RecordKey(item), isDigestOnly)) : items;
+    private IEnumerable<StorageKey> Preloading(IReadOnlyList<StorageKey> items, bool isDigestOnly)
+    {
+        if (mayWait && engine.HasSlowReads) return engine.Preloading(items, item => new(new RecordKey(item), isDigestOnly));
+        engine.Prefetch(items, isDigestOnly);
+        return items;
+    }
 
     private bool TryRead(StorageKey key, out EncodedRecord stored)
     {

@@ -34,6 +34,8 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
     // In an answer, with its marks.
     private const int DigestBytes = 10;
 
+    private const int MinReadsToPrefetch = 16;
+
     /// <summary>Begins a batch without any read.</summary>
     public BegunReads Begin(ReadBatch reads) => new(reads, [], RoomFor(reads), engine.Gaps);
 
@@ -42,6 +44,8 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
     {
         var answers = ImmutableArray.CreateBuilder<ReadAnswer>(reads.Items.Length);
         var (room, gaps) = (RoomFor(reads), engine.Gaps);
+        if (reads.Items.Length >= MinReadsToPrefetch)
+            engine.Prefetch([.. reads.Items.Select(item => item.Key)], reads.Items[0].DigestOnly);
         foreach (var item in reads.Items)
         {
             var key = new RecordKey(item.Key, item.HintFor);

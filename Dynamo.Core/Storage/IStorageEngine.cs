@@ -139,6 +139,11 @@ internal interface IStorageEngine : IDisposable
     /// <returns>False: the record is not in memory.</returns>
     bool TryFindEncoded(StorageKey key, out EncodedRecord record);
 
+    /// <summary>Loads cached records into the CPU's cache, so that the reads of a page overlap their misses.</summary>
+    void Prefetch(IReadOnlyList<StorageKey> keys, bool isDigestOnly)
+    {
+    }
+
     /// <summary>Counts the reads of gets, to which compactions yield as they do to writes. Cheap.</summary>
     void NoteReads(int count)
     {

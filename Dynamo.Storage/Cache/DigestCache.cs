@@ -44,6 +44,8 @@ internal sealed class DigestCache(long bytes) : IDisposable
     /// <summary>Changes all fingerprints. Zeroing the entries would make untouched pages resident.</summary>
     public void Clear() => _seed = NewSeed();
 
+    public void Prefetch(StorageKey key) => _entries.Prefetch(StartOf(key), Ways);
+
     public void Dispose() => _entries.Dispose();
 
     private static void MoveToFront(Span<Entry> set, int way)
@@ -67,8 +69,9 @@ internal sealed class DigestCache(long bytes) : IDisposable
         Math.Max(Unused + 1, XxHash3.HashToUInt64(key.Encoded, _seed) ^ key.Token.Value);
 
     // By the token's low bits: the high ones name a partition, and a node owns only some partitions.
-    private Span<Entry> SetOf(StorageKey key) =>
-        _entries.Slice((uint)key.Token.Value % (_entries.Length / Ways) * Ways, Ways);
+    private long StartOf(StorageKey key) => (uint)key.Token.Value % (_entries.Length / Ways) * Ways;
+
+    private Span<Entry> SetOf(StorageKey key) => _entries.Slice(StartOf(key), Ways);
 
     private readonly record struct Entry(ulong Fingerprint, ulong Digest);
 }

@@ -15,6 +15,8 @@ internal sealed class EntryRing(long capacity, int maxEntryBytes) : IDisposable
 
     public CacheEntry this[long position] => new(_bytes.Slice(position % capacity, maxEntryBytes));
 
+    public void Prefetch(long position) => _bytes.Prefetch(position % capacity, count: 256);
+
     public bool HasRoom(int size) => Head - Tail + size <= capacity;
 
     /// <summary>Call only if the ring <see cref="HasRoom"/>, and then write the entry.</summary>

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 
 namespace Dynamo.Storage.Cache;
 
@@ -26,6 +27,15 @@ internal sealed unsafe class NativeArray<T> : SafeHandle
         ArgumentOutOfRangeException.ThrowIfNegative(start);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(start, Length - count);
         return new Span<T>((T*)handle + start, count);
+    }
+
+    /// <summary>Asks the CPU to load the cache lines of some elements, and does not wait for them.</summary>
+    public void Prefetch(long start, int count)
+    {
+        const int lineBytes = 64;
+        if (!Sse.IsSupported) return;
+        var first = (byte*)((T*)handle + start);
+        for (var offset = 0; offset < count * sizeof(T); offset += lineBytes) Sse.Prefetch0(first + offset);
     }
 
     protected override bool ReleaseHandle()

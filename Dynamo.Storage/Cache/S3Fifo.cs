@@ -73,6 +73,14 @@ internal sealed class S3Fifo : IDisposable
 
     public CacheEntry Peek(StorageKey key) => EntryOf(SlotOf(key.Token), key);
 
+    public void PrefetchSlots(Token token) => _slots.Prefetch(StartOf(token), Ways);
+
+    public void PrefetchEntry(Token token)
+    {
+        ref var slot = ref SlotOf(token);
+        if (slot.IsOf(token)) RingOf(slot).Prefetch(slot.Position);
+    }
+
     /// <summary>Afterwards the cache has this record of the key, or none.</summary>
     public void Put(StorageKey key, ulong digest, ReadOnlySpan<byte> record, CacheCause cause)
     {
@@ -187,7 +195,9 @@ internal sealed class S3Fifo : IDisposable
         return ref victim;
     }
 
-    private Span<Slot> SetOf(Token token) => _slots.Slice((long)((uint)token.Value % _sets) * Ways, Ways);
+    private long StartOf(Token token) => (long)((uint)token.Value % _sets) * Ways;
+
+    private Span<Slot> SetOf(Token token) => _slots.Slice(StartOf(token), Ways);
 
     private (bool IsLive, byte Uses, bool IsInMain, long Position) WorthOf(in Slot slot) =>
         (IsLive(slot), slot.Uses, slot.Queue == Queue.Main, slot.Position);

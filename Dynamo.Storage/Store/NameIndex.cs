@@ -16,8 +16,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     private const long RowsPerLookup = 4;
 
     // A scan of the summaries across slices begins after a few matches. It gets more rows for each further one.
-    private const int FirstCredit = 96, CreditPerMatch = 32, MaxCredit = 512;
-    private const int MinMatchesToScanOn = 4;
+    private const int FirstCredit = 64, CreditPerMatch = 16, MaxCredit = 256;
 
     private const int MaxVainSeeks = 8;
     private const long MaxSkippedSummaries = 32_000;
@@ -43,7 +42,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
         var (nextScan, scanInterval) = (0, 1);
         for (var slice = FirstSlice; slice <= RowKeys.SliceOf(_rest.Last) && page.Count < max; slice = NextSlice(slice))
         {
-            if (slice >= nextScan && page.Count >= MinMatchesToScanOn)
+            if (slice >= nextScan && page.Count >= MinMatchesToScan)
             {
                 var before = page.Count;
                 if (ScanWhileFrequent(slice, prefix, page, max) is not { } last) break;

@@ -39,6 +39,14 @@ internal sealed class RecordCache : IDisposable
     /// <inheritdoc cref="RecordCacheShard.TryFindEncoded"/>
     public bool TryFindEncoded(StorageKey key, out EncodedRecord record) => ShardOf(key).TryFindEncoded(key, out record);
 
+    /// <inheritdoc cref="IStorageEngine.Prefetch"/>
+    public void Prefetch(IReadOnlyList<StorageKey> keys, bool isDigestOnly)
+    {
+        for (var i = 0; i < keys.Count; i++) ShardOf(keys[i]).PrefetchIndex(keys[i], isDigestOnly);
+        if (isDigestOnly) return;
+        for (var i = 0; i < keys.Count; i++) ShardOf(keys[i]).PrefetchRecord(keys[i]);
+    }
+
     public bool Has(StorageKey key) => ShardOf(key).Has(key);
 
     public ulong? FindDigest(StorageKey key) => ShardOf(key).FindDigest(key);

@@ -35,6 +35,21 @@ internal sealed class RecordCacheShard(long recordBytes, long digestBytes) : IDi
     /// <summary>As <see cref="Find"/>, without decoding the record.</summary>
     public bool TryFindEncoded(StorageKey key, out EncodedRecord record) => TryCopy(key, isRead: true, out record);
 
+    // A prefetch cannot fault, so only the one that reads a slot needs the lock.
+    public void PrefetchIndex(StorageKey key, bool isDigestOnly)
+    {
+        if (isDigestOnly) _digests.Prefetch(key);
+        else _records.PrefetchSlots(key.Token);
+    }
+
+    public void PrefetchRecord(StorageKey key)
+    {
+        lock (_lock)
+        {
+            if (!_isDisposed) _records.PrefetchEntry(key.Token);
+        }
+    }
+
     public bool Has(StorageKey key)
     {
         lock (_lock) return !_isDisposed && _records.Peek(key).Exists;

@@ -141,6 +141,8 @@ internal class ReplicaStore : IStorageEngine
         return !_options.IsDurable || _cache?.TryFindEncoded(key, out record) == true;
     }
 
+    public void Prefetch(IReadOnlyList<StorageKey> keys, bool isDigestOnly) => _cache?.Prefetch(keys, isDigestOnly);
+
     public void NoteReads(int count) => _compactor.NoteRequests(count);
 
     public bool HasSlowReads => _preloader is { IsDiskSlow: true };
