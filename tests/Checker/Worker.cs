@@ -147,8 +147,10 @@ public sealed class Worker(Workload workload, int number, Random steps)
     private async Task BulkAsync()
     {
         if (_endpoint is not ClientEndpoint) return;
-        Key[] keys = [workload.FreshKey(Workload.Plain), workload.FreshKey(Workload.Plain)];
-        await workload.SendAsync(_endpoint, _isStrict,
+        // Keys in one partition are written as pages.
+        Key[] keys = OneIn(2) ? workload.FreshNeighbours(Workload.Plain, 3)
+            : [workload.FreshKey(Workload.Plain), workload.FreshKey(Workload.Plain)];
+        var bulk = workload.SendAsync(_endpoint, _isStrict,
         [
             .. keys.Concat(_random.GetItems(keys, 3))
                 .Select((key, i) => new Operation(i >= keys.Length && OneIn(3) ? Verb.Remove : Verb.Overwrite, key)
@@ -156,6 +158,8 @@ public sealed class Worker(Workload workload, int number, Random steps)
                     IsInBulk = true,
                 }),
         ]);
+        if (OneIn(4)) await workload.SendAsync(Any([.. workload.Endpoints]), _isStrict, new Operation(Verb.Put, keys[0]));
+        await bulk;
         foreach (var key in keys) await GetAsync(key);
     }
 

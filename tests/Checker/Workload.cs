@@ -78,6 +78,14 @@ public sealed class Workload(
     public Key FreshKey(string bucket, KeyKind kind = KeyKind.Siblings) =>
         new(bucket, NameOf($"{site}{(kind == KeyKind.Siblings ? "new" : kind)}", Interlocked.Increment(ref _fresh)), kind);
 
+    /// <summary>Fresh keys whose tokens share their first byte.</summary>
+    public Key[] FreshNeighbours(string bucket, int count)
+    {
+        var first = FreshKey(bucket);
+        var others = Enumerable.InfiniteSequence(0, 1).Select(i => new Key(bucket, $"{first.Name.Replace('/', '-')}-{i}"));
+        return [first, .. others.Where(key => (key.Stored.Token.Value ^ first.Stored.Token.Value) >> 56 == 0).Take(count - 1)];
+    }
+
     /// <returns>The first operation.</returns>
     public async Task<Operation> SendAsync(IEndpoint endpoint, bool isStrict, params Operation[] operations)
     {

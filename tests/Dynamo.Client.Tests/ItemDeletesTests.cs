@@ -1,4 +1,5 @@
 using System.Reflection;
+using Dynamo.Client.Bulk;
 using Dynamo.Client.DataTypes;
 using Dynamo.Client.Typed;
 
@@ -114,7 +115,7 @@ public sealed class ItemDeletesTests(OneNode node) : IClassFixture<OneNode>
             return item;
         });
 
-        var error = await Assert.ThrowsAnyAsync<DynamoException>(() => ItemDeletes.DeleteAsync(client, items, null, default));
+        var error = await Assert.ThrowsAnyAsync<DynamoException>(() => new ItemDeleter(client, null, default).RunAsync(items));
 
         Assert.True(error.MayHaveTakenEffect);
         Assert.StartsWith("items may remain after 2 were deleted", error.Message);

@@ -20,6 +20,8 @@ public sealed class MessageRightsTests
         (new GetRequest(1, Key, new(), 0), AccessRight.Read),
         (new PutRequest(1, Key, default, default, IsDelete: false, 1, new(), 0), AccessRight.Write),
         (new PutRequest(1, Key, default, default, IsDelete: true, 1, new(), 0, IsForwarded: true), AccessRight.Write),
+        (new GetPageRequest(1, [Key], new(), 0), AccessRight.Read),
+        (new PutPageRequest(1, [new(Key, default, default, IsDelete: false)], 1, new(), 0), AccessRight.Write),
         (new QueryRequest(1, Key.WithSortKey("s"u8), default!, 1, new(), 0), AccessRight.Read),
         (new ListRequest(1, ListPlace.Start, Bucket, default, 1, new(), 0), AccessRight.Read),
         (new ListRequest(1, ListPlace.Start, "", default, 1, new(), 0), AccessRight.None),
@@ -44,6 +46,16 @@ public sealed class MessageRightsTests
         MessageRights.WhyNot(row.Request, RightsOf(granted))));
 
     [Fact]
+    public void A_page_cannot_hide_a_key_of_a_foreign_bucket()
+    {
+        StorageKey[] keys = [Key, StorageKey.Of(Secret, "k"u8)];
+        var puts = keys.Select(key => new PageItem(key, default, default, IsDelete: true));
+
+        Assert.NotNull(MessageRights.WhyNot(new GetPageRequest(1, [.. keys], new(), 0), RightsOf(AccessRight.Write)));
+        Assert.NotNull(MessageRights.WhyNot(new PutPageRequest(1, [.. puts], 1, new(), 0), RightsOf(AccessRight.Write)));
+    }
+
+    [Fact]
     public void The_table_has_everything_that_a_client_may_send()
     {
         var allowed = WireConfig.Fallback.GetStringList("akka.remote.dot-netty.tcp.ssl.roles.client");
@@ -51,7 +63,8 @@ public sealed class MessageRightsTests
             .Where(form => allowed.Any(start => form.Manifest.StartsWith(start, StringComparison.Ordinal)))
                 .Select(form => form.Type);
         var batched = typeof(ClientRequest).Assembly.GetTypes()
-            .Where(type => type.IsSubclassOf(typeof(ClientRequest)) && !CodecRegistry.ByType.ContainsKey(type));
+            .Where(type => type.IsSubclassOf(typeof(ClientRequest)) && !type.IsAbstract)
+            .Where(type => !CodecRegistry.ByType.ContainsKey(type));
         Assert.Equal(messages.Except([typeof(ClientBatch)]).Union(batched).ToHashSet(), Listed.ToHashSet());
     }
 

@@ -262,6 +262,14 @@ internal static class Samples
         ["queried"] = new ClientReplies(
             [new QueryReply(1, [new("a"u8.ToArray(), new(0, ["v"u8.ToArray()], default, 2)), new("b"u8.ToArray(), null)],
                 "c"u8.ToArray(), 2)], 0),
+        ["page claims"] = new ProofBatch([new(Item, new SortRange([1], [2], IsDescending: true), 20, new(7, 8))]),
+        ["page verdicts"] = new ProofVerdicts([ProofVerdict.Equal, ProofVerdict.Differs, ProofVerdict.Abstains]),
+        ["get page"] = new ClientBatch([new GetPageRequest(1, [Cart, Item], QuorumOverrides.None, 0) { IsContextOnly = true }]),
+        ["put page"] = new ClientBatch([new PutPageRequest(
+            1, [new(Cart, new byte[] { 3 }, "v"u8.ToArray(), false) { TtlMs = 5 }, new(Item, default, default, true)], 9,
+            QuorumOverrides.None, 0)]),
+        ["got page"] = new ClientReplies([new GetPageReply(1, [new(0, ["v"u8.ToArray()], default, 2), null])], 7),
+        ["stored page"] = new ClientReplies([new PutPageReply(1, [true, false])], 7),
         ["list with items"] =
             new ClientBatch([new ListRequest(1, default, "b", default, 1, QuorumOverrides.None, 0)]),
         ["leaf keys after a cut"] = new LeafKeys(1, [2]) { After = Item },

@@ -184,6 +184,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public IReadOnlyList<StorageKey>? FindItems(StorageKey item, SortRange range, int max) => null;
 
+    public void Prefetch(IReadOnlyList<StorageKey> keys, bool isDigestOnly) => inner.Prefetch(keys, isDigestOnly);
+
     public bool TryFindEncoded(StorageKey key, out EncodedRecord record)
     {
         record = default;

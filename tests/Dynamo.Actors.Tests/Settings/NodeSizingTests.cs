@@ -88,7 +88,8 @@ public sealed class NodeSizingTests
         var store = new MemoryBudget(mebibytes << 20) { IsGuest = isGuest, MaxQueueBytes = Given.Settings().Storage.Sqlite.QueueBytes };
 
         Assert.Equal(
-            (blocks, digests, records), (store.BlockCacheBytes >> 20, store.DigestCacheBytes >> 20, store.RecordCacheBytes >> 20));
+            (blocks, digests, records),
+            ((store.BlockCacheBytes + store.NameCacheBytes) >> 20, store.DigestCacheBytes >> 20, store.RecordCacheBytes >> 20));
     }
 
     [Fact]

@@ -38,6 +38,12 @@ internal static class Courses
         ["ReapedContextsPass"] = new(Rule.TrueConditions, Three with { Grace = TimeSpan.FromSeconds(4) }, PutWithReapedContext),
         ["QueriesReadOneReplica"] = new(Rule.CompleteQueries, Three, run =>
             AskStaleReplica(run, item => new(Verb.Query, Bucket) { Selection = new(item.Collection) })),
+        ["ProofsSkipped"] = new(Rule.CompleteQueries, Three, PageCourses.QueryAfterMissedPuts),
+        ["ProofsLackTombstones"] = new(Rule.CompleteQueries, Three, PageCourses.QueryAfterMissedDeletes),
+        ["RunsPatchedLate"] = new(Rule.CompleteQueries, Three, PageCourses.QueryBetweenPuts),
+        ["WitnessesSeeNoKeys"] = new(Rule.ReadsSeeWrites, Three, PageCourses.GetBatchAfterMissedPuts),
+        ["PagesLoseContexts"] = new(Rule.BulkOrder, Three, PageCourses.OverwriteInBulk),
+        ["PagesStoreOneWrite"] = new(Rule.BulkOrder, Three, PageCourses.OverwriteInBulk),
         ["ExportsReadOneReplica"] = new(Rule.CompleteListing, Three, run =>
             AskStaleReplica(run, _ => new(Verb.List, Bucket) { SpansBuckets = true })),
         ["EventsNotWrittenBack"] = new(Rule.FeedOrder, Three, FollowWriteOfOneReplica),

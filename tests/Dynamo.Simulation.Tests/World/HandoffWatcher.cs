@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Dynamo.Actors.Membership;
+using Dynamo.Actors.Storage;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 using Dynamo.Tests.Checker;
@@ -19,7 +20,8 @@ internal sealed class HandoffWatcher(SimProcess process, IActorRefProvider provi
     /// <returns>The message for the actor's mailbox; null: a mutation has sent it elsewhere.</returns>
     public static Envelope? Watch(SimProcess process, ActorCell cell, Envelope envelope)
     {
-        if (envelope.Message is not (ReadBatch or KeysRequest { AllowsStale: false } or ItemsRequest { AllowsStale: false })
+        if (envelope.Message is not (ReadBatch or PageBatch or ProofBatch
+                or KeysRequest { AllowsStale: false } or ItemsRequest { AllowsStale: false })
             || !CurrentMode.Of(cell.System).Value.IsHandingOff
             || cell.Self.Path.Name != NameOf(NodePaths.Replica)) return envelope;
         var watcher = new HandoffWatcher(process, ((ExtendedActorSystem)cell.System).Provider, envelope.Sender);
@@ -34,11 +36,19 @@ internal sealed class HandoffWatcher(SimProcess process, IActorRefProvider provi
     {
         var world = process.World;
         world.Tally.Judges(Rule.StoppingNodesAbstain);
-        if (message is IReplicaPage || (message is ReadAnswers reads && reads.Answers.Any(answer => !answer.IsFailed)))
+        if (Counts(message))
         {
             world.VotesInHandoffs.Add(new(Rule.StoppingNodesAbstain,
                 $"at {world.Now.TotalSeconds:0.000} s, {process.Name} refuses writes, but responds with {message.GetType().Name}"));
         }
         asker.Tell(message, sender);
     }
+
+    private static bool Counts(object response) => response switch
+    {
+        ReadAnswers reads => reads.Answers.Any(answer => !answer.IsFailed),
+        ProofVerdicts proofs => proofs.Verdicts.Contains(ProofVerdict.Equal),
+        OwnPages own => own.Pages.Any(page => page != OwnPage.Refused),
+        _ => response is IReplicaPage,
+    };
 }

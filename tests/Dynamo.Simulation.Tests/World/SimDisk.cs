@@ -54,6 +54,9 @@ public enum StorageMutation
 
     /// <summary>It waits for that commit beyond the deadlines of its requests.</summary>
     ComparisonsOutwaitDeadlines = 1 << 13,
+
+    /// <summary>A write is acknowledged before the cached names of its collection are patched.</summary>
+    RunsPatchedLate = 1 << 14,
 }
 
 /// <summary>The back end of a simulated store: rows that outlive the process, and how to undo the last writes.</summary>

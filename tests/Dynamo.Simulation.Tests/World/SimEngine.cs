@@ -16,6 +16,7 @@ internal sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsComm
 {
     private readonly SimProcess _process = process;
     private readonly SimDisk _disk = disk;
+    private readonly Dictionary<StorageKey, IReadOnlyList<StorageKey>> _unpatched = [];
 
     /// <summary>Tombstones of the node's own records that were reaped.</summary>
     public int Reaps { get; private set; }
@@ -34,6 +35,14 @@ internal sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsComm
 
     public new TimeSpan AnnouncedUntil(Func<Token, bool> tokens) =>
         _disk.Mutation.HasFlag(StorageMutation.ComparisonsOutwaitDeadlines) ? TimeSpan.FromDays(1) : base.AnnouncedUntil(tokens);
+
+    public new IReadOnlyList<StorageKey>? FindItems(StorageKey item, SortRange range, int max)
+    {
+        if (!_disk.Mutation.HasFlag(StorageMutation.RunsPatchedLate)) return base.FindItems(item, range, max);
+        var names = _unpatched.GetValueOrDefault(item);
+        _unpatched[item] = ListItems(item, range, max);
+        return names;
+    }
 
     public override Task<ImmutableArray<Applied>> WriteAsync(
         ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null)

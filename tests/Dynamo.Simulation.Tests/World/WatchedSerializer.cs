@@ -97,6 +97,7 @@ internal sealed class WatchedSerializer : SerializerWithStringManifest, IDirectS
         if (_world.Mutation == WireMutation.RemovalsDiscardMoves && message is CommitPlan)
             message = MemberMutations.DiscardMoves(Own()!, message);
         message = IdMutations.Apply(_world, message);
+        message = PageMutations.Apply(_world, message);
         message = JournalMutations.Apply(_world.Mutation, message);
         message = BucketMutations.Apply(_process, _feeds.Received(message));
         return (_world.Mutation, message) switch

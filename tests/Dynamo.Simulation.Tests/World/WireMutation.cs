@@ -436,4 +436,19 @@ public enum WireMutation
 
     /// <summary>The fencing numbers of a rebuilt cluster go on from those in its backup.</summary>
     RestoredFencesRepeat,
+
+    /// <summary>A witness confirms every page of a query.</summary>
+    ProofsSkipped,
+
+    /// <summary>A witness confirms a page from which only its tombstones differ.</summary>
+    ProofsLackTombstones,
+
+    /// <summary>A witness of a page of keys confirms that each of them is absent.</summary>
+    WitnessesSeeNoKeys,
+
+    /// <summary>The writes of a page are blind.</summary>
+    PagesLoseContexts,
+
+    /// <summary>A coordinator stores only the first write of a page, and acknowledges all.</summary>
+    PagesStoreOneWrite,
 }
