@@ -16,7 +16,7 @@ public sealed partial class DynamoClient
     {
         var lookup = new DeclaredLookup(this, bucket, NotNull.Of(index), NotNull.Of(query), NotNull.Of(token), cancellation);
         var page = await lookup.RunAsync().ConfigureAwait(false);
-        return new(page.Items, page.Next, lookup.Definition.Declaration) { MayBeStale = page.MayBeStale };
+        return new(page.Items, page.Next, lookup.Definition.Declaration) { MayBeStale = page.MayBeStale, Examined = page.Examined };
     }
 
     // Programs reach this through DeclaredIndex. Only mocks and decorators need it by name.

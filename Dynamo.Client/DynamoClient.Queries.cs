@@ -73,15 +73,17 @@ public sealed partial class DynamoClient
         var least = query.LeastItem;
         range = QueryToken.Resume(token, least, range);
         var (items, bytes, mayBeStale, began) = (new List<DynamoItem>(), 0L, false, Now);
-        var isTorn = false;
+        var (isTorn, examined, counted) = (false, 0L, 0L);
         var servedBy = default((NodeId, ulong));
         for (var dead = 0; ; isTorn = true)
         {
             var request = new QueryRequest(0, least, range, RequestSize(max - items.Count, dead), asked, 0)
-            { Stale = asked.Stale };
+            { Stale = asked.Stale, WantsTally = true, IsCount = query.IsCount };
             var reply = await AskAsync(ResultForm.Query, request, asked, cancellation).ConfigureAwait(false);
             mayBeStale |= reply.MayBeStale;
             servedBy = reply.ServedBy;
+            examined += reply.Tally?.Examined ?? reply.Items.Length;
+            counted += reply.Tally?.Counted ?? 0;
             var gets = new Task<DynamoResult<GetResult>>?[reply.Items.Length];
             items.EnsureCapacity(items.Count + reply.Items.Length);
             for (var index = 0; index < gets.Length; index++)
@@ -91,17 +93,20 @@ public sealed partial class DynamoClient
                 var got = agreed is not null ? ResultForm.Get.Of(agreed)
                     : OrThrow(await gets[index]!.ConfigureAwait(false));
                 mayBeStale |= got.MayBeStale;
-                if (got.IsFound) items.Add(new(KeyOf(sortKey), reply.MayBeStale ? got with { MayBeStale = true } : got));
-                else dead++;
+                var key = KeyOf(sortKey);
+                if (!got.IsFound || query.Filter?.Keeps(key, got) is false) dead++;
+                else if (query.IsCount) counted++;
+                else items.Add(new(key, reply.MayBeStale ? got with { MayBeStale = true } : got));
                 isTorn |= !got.IsFound && agreed is null;
                 bytes += ResultSize.Of(got);
-                if (index < gets.Length - 1 && (IsFull() || (agreed is null && IsLate()))) return PageTo(sortKey);
+                // A tally covers its whole reply, so a count cannot end within one.
+                if (index < gets.Length - 1 && !query.IsCount && (IsFull() || (agreed is null && IsLate()))) return PageTo(sortKey);
             }
             if (reply.ScannedTo.IsEmpty || IsFull() || IsLate()) return PageTo(reply.ScannedTo);
             range = range.Past(reply.ScannedTo.Span);
         }
 
-        bool IsFull() => items.Count == max || bytes >= MaxPageBytes;
+        bool IsFull() => items.Count + counted >= max || bytes >= MaxPageBytes;
 
         bool IsLate() => Now - began >= PageTime;
 
@@ -110,7 +115,7 @@ public sealed partial class DynamoClient
 
         QueryPage PageTo(ReadOnlyMemory<byte> last) =>
             new(items, last.IsEmpty ? null : QueryToken.Of(least, query.Descending, last.Span))
-            { MayBeStale = mayBeStale, IsTorn = isTorn, ServedBy = servedBy };
+            { MayBeStale = mayBeStale, Examined = examined, Counted = counted, IsTorn = isTorn, ServedBy = servedBy };
 
         // Fallbacks must not outvote the replica that has listed an item.
         void StartGets(QueryReply reply, Task<DynamoResult<GetResult>>?[] gets, int first)

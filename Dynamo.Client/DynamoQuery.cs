@@ -1,3 +1,4 @@
+using Dynamo.Client.Filters;
 using Dynamo.Client.Syntax;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Ring;
@@ -45,6 +46,12 @@ public sealed record DynamoQuery(DynamoKey Collection)
 
     /// <summary>How a command or an HTTP request has written the bounds; null: they come from a .NET program.</summary>
     internal SortNotation? Notation { get; init; }
+
+    /// <summary>A page has only the items that pass. Null: it has all.</summary>
+    internal RecordFilter? Filter { get; init; }
+
+    /// <summary>A page has no items, but their number in <see cref="QueryPage.Counted"/>.</summary>
+    internal bool IsCount { get; init; }
 
     internal bool HasBounds => (From ?? Above ?? To ?? Below) is not null;
 
@@ -107,6 +114,12 @@ public sealed record QueryPage(IReadOnlyList<DynamoItem> Items, string? Next)
     /// <summary>The page missed its quorum: see <see cref="RequestSettings.AllowStale"/>.</summary>
     /// <remarks>For the page of a lookup, see <see cref="Indexes.IndexPage{T}.MayBeStale"/>.</remarks>
     public bool MayBeStale { get; init; }
+
+    /// <summary>The records that were read for this page, including deleted and expired ones, which make it slow.</summary>
+    public long Examined { get; init; }
+
+    /// <summary>The number of items, if the query is a count.</summary>
+    internal long Counted { get; init; }
 
     /// <summary>The page took several requests, or a listed item was gone when it was read.</summary>
     internal bool IsTorn { get; init; }

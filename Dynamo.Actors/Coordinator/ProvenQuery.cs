@@ -28,7 +28,7 @@ internal sealed class ProvenQuery(RequestContext context, ClientCall call, List<
             return;
         }
         var rows = context.RowWriterOf(rules with { R = rules.NodesPerRead }) with { IsSettled = request.Quorum.Settles };
-        var read = new ItemsRead(request.Id, rows, request.Key, request.Range, Math.Clamp(request.Max, 1, PageMerge.MaxKeys));
+        var read = new ItemsRead(request, rows);
         context.Admission.BeginDelegation(call);
         context.Pages.Read(read, new ProvenQuery(context, call, witnesses, rules.NodesPerRead).OnPage);
     }

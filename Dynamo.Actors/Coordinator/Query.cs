@@ -32,8 +32,6 @@ internal sealed class Query
         _quorum.NoteLate(late);
     }
 
-    private int Max => Math.Clamp(_request.Max, 1, PageMerge.MaxKeys);
-
     /// <param name="late">The replicas that have just let an ask for this page time out.</param>
     public static void Start(RequestContext context, ClientCall call, List<NodeId> late)
     {
@@ -42,7 +40,7 @@ internal sealed class Query
     }
 
     private ItemsRequest RequestOf(bool isFirst, bool allowsStale) =>
-        new(_request.Key, _request.Range, Max, WantsSets: isFirst) { AllowsStale = allowsStale };
+        new(_request.Key, _request.Range, _request.PageSize, WantsSets: isFirst) { AllowsStale = allowsStale };
 
     private ClientReply ReplyOf(RequestFailed? failed)
     {
@@ -56,19 +54,25 @@ internal sealed class Query
 
     private QueryReply PageOf(ReplicaItems[] replicas)
     {
-        var (merged, scannedTo) = ItemMerge.Of(replicas, _request.Range, Max);
+        var (merged, scannedTo) = ItemMerge.Of(replicas, _request.Range, _request.PageSize);
+        var counted = 0;
         var (items, room) = (ImmutableArray.CreateBuilder<QueriedItem>(merged.Length), new ByteBudget(2 * ItemMerge.MaxBytes));
         var (isSettled, nowMs) =
             (!_quorum.IsJoint && replicas.Length >= UnsettledUpdates.Settling(_rules), _context.Clock.NowMs);
         foreach (var (key, set) in merged)
         {
+            if (_request.OmitsItems && set?.IsGone(nowMs) is false)
+            {
+                counted++;
+                continue;
+            }
             var got = set is null ? null : GetReply.Of(key, new(set, replicas.Length), isSettled, _context.Tokens, nowMs);
             // Every replica of the majority has listed this very set.
             if (got is not null && _request.Quorum.Settles && !_quorum.MayBeStale) got = got with { IsSettled = true };
             var item = new QueriedItem(key.Encoded.AsMemory(^key.SortKey.Length), got);
             if (!room.TryTake(Replies.SizeOf(item)))
             {
-                scannedTo = merged[items.Count - 1].Key;
+                scannedTo = merged[items.Count + counted - 1].Key;
                 break;
             }
             items.Add(item);
@@ -76,6 +80,7 @@ internal sealed class Query
         return new(_request.Id, items.DrainToImmutable(), scannedTo?.SortKey.ToArray(), _rules.R)
         {
             MayBeStale = _quorum.MayBeStale,
+            Tally = _request.TallyOf(ItemMerge.Examined(replicas, _request.Range, scannedTo), counted),
         };
     }
 }

@@ -8,9 +8,8 @@ namespace Dynamo.Actors.Storage;
 /// <param name="Size">The most records that it has.</param>
 internal abstract record PageRead(long RequestId, RowWriter Rows, int Size);
 
-/// <inheritdoc cref="ItemsRequest"/>
-internal sealed record ItemsRead(long RequestId, RowWriter Rows, StorageKey Item, SortRange Range, int Max)
-    : PageRead(RequestId, Rows, Max);
+/// <summary>The next items of a query.</summary>
+internal sealed record ItemsRead(QueryRequest Request, RowWriter Rows) : PageRead(Request.Id, Rows, Request.PageSize);
 
 /// <param name="Keys">Null: the key gets an empty row.</param>
 internal sealed record KeysRead(long RequestId, RowWriter Rows, StorageKey?[] Keys) : PageRead(RequestId, Rows, Keys.Length);

@@ -67,21 +67,32 @@ internal sealed class PageReader(IStorageEngine engine, ExpiryClock clock, bool 
     // The same page as that of an ItemScan, without its dead items.
     private OwnPage? ReadItems(ItemsRead read)
     {
-        var room = new ByteBudget(ItemMerge.MaxBytes, PageMerge.MaxKeys);
+        var (request, room) = (read.Request, new ByteBudget(ItemMerge.MaxBytes, PageMerge.MaxKeys));
         var (proof, examined, live) = (default(PageProof), 0, 0);
         StorageKey? last = null;
         // One more name tells whether the page is the last. Only a run of dead items needs a second read of names.
-        for (var count = read.Max + 1; ; count = Math.Min(4 * count, PageMerge.MaxKeys + 1))
+        for (var count = read.Size + 1; ; count = Math.Min(4 * count, PageMerge.MaxKeys + 1))
         {
-            var rest = last is { } key ? read.Range.Past(key.SortKey) : read.Range;
-            if (NamesOf(read.Item, rest, count) is not { } names) return null;
-            foreach (var item in Preloading(names, isDigestOnly: false))
+            var rest = last is { } key ? request.Range.Past(key.SortKey) : request.Range;
+            if (NamesOf(request.Key, rest, count) is not { } names) return null;
+            foreach (var item in Preloading(names, isDigestOnly: request.OmitsItems && engine.HasSlowReads))
             {
-                if (live == read.Max) return PageTo(last);
-                if (!TryRead(item, out var stored)) return null;
-                if (!room.TryTake(RowOverhead + item.Encoded.Length + stored.Bytes.Length)) return PageTo(last);
-                var isLive = stored.Digest != 0 && WriteItem(item, stored, read.Rows);
-                proof = proof.With(stored.Digest, isLive);
+                if (live == read.Size) return PageTo(last);
+                ulong digest;
+                bool isLive;
+                if (request.OmitsItems)
+                {
+                    if (StateOf(item, read.Rows.NowMs) is not { } state) return null;
+                    if (!room.TryTake(0)) return PageTo(last);
+                    (digest, isLive) = state;
+                }
+                else
+                {
+                    if (!TryRead(item, out var stored)) return null;
+                    if (!room.TryTake(RowOverhead + item.Encoded.Length + stored.Bytes.Length)) return PageTo(last);
+                    (digest, isLive) = (stored.Digest, stored.Digest != 0 && WriteItem(item, stored, read.Rows));
+                }
+                proof = proof.With(digest, isLive);
                 live += isLive ? 1 : 0;
                 examined++;
                 last = item;
@@ -92,9 +103,10 @@ internal sealed class PageReader(IStorageEngine engine, ExpiryClock clock, bool 
         OwnPage PageTo(StorageKey? end)
         {
             var scannedTo = end is { } item ? item.SortKey : [];
-            var reply = ReplyCodec.EncodeQueried(read.RequestId, live, Rows.Written, scannedTo, read.Rows.Answered);
-            var range = end is null ? read.Range : read.Range.UpTo(scannedTo);
-            return new OwnPage.Items(reply, new PageClaim(read.Item, range, examined, proof));
+            var reply = ReplyCodec.EncodeQueried(
+                request.Id, request.TallyOf(examined, live), request.OmitsItems ? 0 : live, Rows.Written, scannedTo, read.Rows.Answered);
+            var range = end is null ? request.Range : request.Range.UpTo(scannedTo);
+            return new OwnPage.Items(reply, new PageClaim(request.Key, range, examined, proof));
         }
     }
 
@@ -153,24 +165,28 @@ internal sealed class PageReader(IStorageEngine engine, ExpiryClock clock, bool 
         var (proof, nowMs) = (default(PageProof), clock.NowMs);
         foreach (var item in Preloading(names, isDigestOnly: true))
         {
-            var key = new RecordKey(item);
-            if (!judgesLiveness)
+            if (judgesLiveness)
             {
-                if ((mayWait ? engine.Digest(key) : engine.FindDigest(key)) is not { } digest) return null;
-                proof = proof.With(digest, isLive: true);
-            }
-            else if (engine.Find(key) is { } cached)
-            {
-                proof = proof.With(cached.Digest(item), !cached.Versions.IsGone(nowMs));
+                if (StateOf(item, nowMs) is not var (digest, isLive)) return null;
+                proof = proof.With(digest, isLive);
             }
             else
             {
-                if (!mayWait) return null;
-                var summary = engine.Summary(item);
-                proof = proof.With(summary.Digest, summary.IsLive(nowMs));
+                var key = new RecordKey(item);
+                if ((mayWait ? engine.Digest(key) : engine.FindDigest(key)) is not { } digest) return null;
+                proof = proof.With(digest, isLive: true);
             }
         }
         return proof;
+    }
+
+    // It reads no value from the disk.
+    private (ulong Digest, bool IsLive)? StateOf(StorageKey item, long nowMs)
+    {
+        if (engine.TryFindEncoded(item, out var cached)) return (cached.Digest, RowWriter.IsLive(cached, nowMs, _content));
+        if (!mayWait) return null;
+        var summary = engine.Summary(item);
+        return (summary.Digest, summary.IsLive(nowMs));
     }
 
     private IReadOnlyList<StorageKey>? NamesOf(StorageKey item, SortRange range, int max) =>
@@ -191,7 +207,7 @@ internal sealed class PageReader(IStorageEngine engine, ExpiryClock clock, bool 
     }
 
     private static bool Counts(StoreGaps gaps, PageRead read) => gaps.IsEmpty || (read is ItemsRead items
-        ? Counts(gaps, items.Item)
+        ? Counts(gaps, items.Request.Key)
         : ((KeysRead)read).Keys.All(key => key is null || Completeness.Counts(gaps, key.Value.Token)));
 
     private static bool Counts(StoreGaps gaps, StorageKey item) =>

@@ -26,6 +26,7 @@ internal sealed class FindCommand
     private readonly Option<string?> _after = new("--after") { Description = "Resume from this page token." };
     private readonly Option<bool> _catchUp = CommandLine.Flag("--catch-up", "Wait until the index has all earlier writes.");
     private readonly ClusterOptions _cluster = new();
+    private readonly FilterOptions _filter = new();
 
     private readonly Option<bool> _unreadable =
         CommandLine.Flag("--unreadable", "In place of a term: find the values that the index cannot read.");
@@ -48,16 +49,20 @@ internal sealed class FindCommand
             _index, _term, _bucket, _prefix, _from, _above, _to, _below, _descending, _limit, _after, _catchUp, _unreadable,
             _allowStale,
         };
+        foreach (var option in _filter.All) command.Options.Add(option);
         _cluster.AddTo(command).SetAction(RunAsync);
         return command;
     }
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
-        var (query, isJson) = (QueryOf(parsed), _cluster.IsJson(parsed));
+        var (query, total, isJson) = (QueryOf(parsed), _filter.OfTotal(parsed), _cluster.IsJson(parsed));
         var options = _cluster.Client(parsed) with { Contacts = [.. await _cluster.ContactsAsync(parsed, cancellation)] };
         var dynamo = await Connections.ClientAsync(options with { Timeout = _cluster.Timeout(parsed) }, cancellation);
-        var index = dynamo.DeclaredIndex(parsed.GetValue(_bucket) ?? StorageKey.DefaultBucket, parsed.GetValue(_index)!);
+        var (bucket, name) = (parsed.GetValue(_bucket) ?? StorageKey.DefaultBucket, parsed.GetValue(_index)!);
+        if (total is not null)
+            return FilterOptions.Print(await LookupTotal.ReadAsync(dynamo, bucket, name, query, total, cancellation), isJson);
+        var index = dynamo.DeclaredIndex(bucket, name);
         await PagePrinter.PrintAsync(
             query.Limit, parsed.GetValue(_after),
             (size, token) => index.FindPageAsync(query with { Limit = size }, token, cancellation),
@@ -80,6 +85,7 @@ internal sealed class FindCommand
             Below = parsed.GetValue(_below),
             Descending = parsed.GetValue(_descending),
             Limit = limit,
+            Filter = _filter.OfPages(parsed),
             CatchUp = parsed.GetValue(_catchUp),
             AllowStale = parsed.GetValue(_allowStale),
         };

@@ -16,14 +16,25 @@ internal static class PagePrinter
         string whyStale = StaleOption.MissedQuorum) => StandardOutput.WriteUntilClosedAsync(async output =>
     {
         var (left, hasWarned, token) = (limit ?? long.MaxValue, false, (string?)(after ?? ""));
+        var (examined, found) = (0L, 0L);
         while (token is not null && left > 0)
         {
             var page = await read((int)Math.Min(left, MaxPageItems), token);
             StaleOption.Warn(page.MayBeStale && !hasWarned, whyStale);
             foreach (var line in page.Items.SelectMany(linesOf)) output.WriteLine(line);
             await output.FlushAsync(cancellation);
+            (examined, found) = (examined + page.Examined, found + page.Items.Count);
             (left, token, hasWarned) = (left - page.Items.Count, page.Next, hasWarned || page.MayBeStale);
         }
+        NoteWaste(examined, found);
         if (token is not null) await Console.Error.WriteLineAsync($"dynamo: there may be more: --after {token}");
     });
+
+    /// <summary>Says why a read was slow, if it has examined far more records than it has found.</summary>
+    public static void NoteWaste(long examined, long found)
+    {
+        if (examined <= MaxPageItems || examined <= 10 * found) return;
+        Console.Error.WriteLine(
+            $"dynamo: examined {examined:n0} records to find {found:n0}: the others are deleted, expired or no match");
+    }
 }

@@ -6,6 +6,7 @@ using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Cli.Shell;
 using Dynamo.Client;
+using Dynamo.Client.Filters;
 using Dynamo.Client.Syntax;
 
 namespace Dynamo.Cli.Commands;
@@ -15,6 +16,7 @@ internal sealed class QueryCommand
 {
     private readonly KeyOptions _key = new(isPlainRead: true, isCollection: true);
     private readonly RangeOptions _range;
+    private readonly FilterOptions _filter = new();
 
     private readonly SortTypeOption _type = new(
         "How bounds are written and sort keys printed: text (default), hex, number or time. Others print as 0x and hex. "
@@ -37,16 +39,18 @@ internal sealed class QueryCommand
         const string description = "Prints a key's items in order, a line per sibling: the sort key, a tab and the value "
             + "with control characters escaped. --json prints exact values and contexts. See docs/use/queries.md.";
         var command = _range.AddTo(new Command("query", description));
-        foreach (var option in (Option[])[_descending, _limit, _after]) command.Options.Add(option);
+        foreach (var option in (Option[])[_descending, _limit, _after, .. _filter.All]) command.Options.Add(option);
         _key.AddTo(command).SetAction(RunAsync);
         return command;
     }
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
-        var query = QueryOf(parsed);
+        var (query, total) = (QueryOf(parsed), _filter.OfTotal(parsed));
         var dynamo = await Connections.ClientAsync(await _key.ClientAsync(parsed, cancellation), cancellation);
         var (key, types, isJson) = (_key.KeyText(parsed), _type.Of(parsed), parsed.GetValue(_key.Json));
+        if (total is not null)
+            return FilterOptions.Print(await Totals.OfQueryAsync(dynamo, query, total, _key.Settings(parsed), cancellation), isJson);
         await PagePrinter.PrintAsync(
             query.Limit, parsed.GetValue(_after),
             (size, token) => dynamo.QueryPageAsync(query with { Limit = size }, token, _key.Settings(parsed), cancellation),
@@ -62,6 +66,7 @@ internal sealed class QueryCommand
         {
             Descending = parsed.GetValue(_descending),
             Limit = parsed.GetValue(_limit),
+            Filter = _filter.OfPages(parsed),
         };
     }
 

@@ -55,7 +55,7 @@ public sealed class DeclaredIndex
         IndexQuery query, string token, CancellationToken cancellation)
     {
         var page = await _client.FindPageAsync(_bucket, _name, query, token, cancellation).ConfigureAwait(false);
-        var read = new QueryPage(page.Items, page.Next) { MayBeStale = page.MayBeStale };
+        var read = new QueryPage(page.Items, page.Next) { MayBeStale = page.MayBeStale, Examined = page.Examined };
         return (read, FieldDefinition.Of(_bucket, _name, page.Declaration));
     }
 }
@@ -88,7 +88,8 @@ public sealed class DeclaredIndex<T>
     {
         var (page, index) = await ReadPageAsync(query, token, cancellation).ConfigureAwait(false);
         var matches = page.Items.Select(item => MatchOf(item, query, index)?.Marked(page.MayBeStale));
-        return new IndexPage<T>([.. matches.OfType<IndexMatch<T>>()], page.Next) { MayBeStale = page.MayBeStale };
+        return new IndexPage<T>([.. matches.OfType<IndexMatch<T>>()], page.Next)
+        { MayBeStale = page.MayBeStale, Examined = page.Examined };
     }
 
     /// <inheritdoc cref="DeclaredIndex.StatusAsync"/>

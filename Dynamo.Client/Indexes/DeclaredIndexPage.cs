@@ -10,4 +10,7 @@ public sealed record DeclaredIndexPage(IReadOnlyList<DynamoItem> Items, string? 
 {
     /// <inheritdoc cref="IndexPage{T}.MayBeStale"/>
     public bool MayBeStale { get; init; }
+
+    /// <inheritdoc cref="QueryPage.Examined"/>
+    public long Examined { get; init; }
 }

@@ -50,10 +50,11 @@ internal class DeclaredLookup(DynamoClient client, string bucket, string name, I
             omitted.Result.Context);
     }
 
-    protected override QueryPage PageOf(List<IndexedRecord> records, string? next, bool mayBeStale)
+    protected override QueryPage PageOf(FoundRecords found, bool mayBeStale)
     {
-        var items = records.Select(record => new DynamoItem(record.Change.Key, record.Change.Result with { MayBeStale = mayBeStale }));
-        return new([.. items], next) { MayBeStale = mayBeStale };
+        var items = found.Records.Select(record =>
+            new DynamoItem(record.Change.Key, record.Change.Result with { MayBeStale = mayBeStale }));
+        return new([.. items], found.Next) { MayBeStale = mayBeStale, Examined = found.Examined };
     }
 
     private async Task<DynamoChange?> FindOmittedAsync(IndexReader reader, IndexStore store)

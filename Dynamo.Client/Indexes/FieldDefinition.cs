@@ -1,3 +1,4 @@
+using Dynamo.Client.Filters;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 
@@ -75,10 +76,11 @@ internal sealed class FieldDefinition(IndexGeneration generation)
     {
         if (query.IsUnreadable)
         {
-            return !query.IsRange
+            return query is { IsRange: false, Filter: null }
                 ? new(FieldTerms.UnreadableKey, all => all with { Limit = query.Limit })
                 : throw new DynamoBadRequestException(
-                    "unreadable values have no sort key, so their lookup takes no bounds");
+                    query.IsRange ? "unreadable values have no sort key, so their lookup takes no bounds"
+                    : "a lookup of unreadable values takes no conditions");
         }
         _ = DynamoKey.Utf8Of(query.Term, "term");
         var (term, type) = (FieldTerm.Of(Declaration, query.Term), Declaration.SortType);
@@ -87,6 +89,7 @@ internal sealed class FieldDefinition(IndexGeneration generation)
         // A value without a number or a time has the empty sort key, and is in no range.
         var skipsEmpty = type != IndexSortType.Text && query is { From: null, Above: null }
             && (query.To ?? query.Below) is not null;
+        var filter = query.Filter is { } given ? Within(given, query) : null;
         return new(term.Key, all => all with
         {
             Prefix = Bound("prefix", query.Prefix, IndexSortType.Text),
@@ -98,9 +101,14 @@ internal sealed class FieldDefinition(IndexGeneration generation)
             Limit = query.Limit,
         })
         {
-            Filter = record => !term.SharesKey || record.Change.Result.Values.Any(value => Matches(value, query)),
+            Filter = record => (!term.SharesKey || record.Change.Result.Values.Any(value => Matches(value, query)))
+                && filter?.Keeps(record.Change.Key, record.Change.Result) is not false,
         };
     }
+
+    /// <summary>A filter to which only the siblings that the lookup finds can be matches.</summary>
+    public RecordFilter Within(RecordFilter filter, IndexQuery query) =>
+        query.IsUnreadable ? filter : filter with { IsFound = value => Matches(value, query) };
 
     private bool IsMatch(FieldTerms found, IndexQuery query)
     {

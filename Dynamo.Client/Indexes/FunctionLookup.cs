@@ -32,6 +32,7 @@ internal sealed class FunctionLookup<T>(
             unreadable.Change.Result.Context);
     }
 
-    protected override IndexPage<T> PageOf(List<IndexedRecord> records, string? next, bool mayBeStale) =>
-        new([.. records.Select(record => FunctionDefinition<T>.MatchOf(record).Marked(mayBeStale))], next) { MayBeStale = mayBeStale };
+    protected override IndexPage<T> PageOf(FoundRecords found, bool mayBeStale) =>
+        new([.. found.Records.Select(record => FunctionDefinition<T>.MatchOf(record).Marked(mayBeStale))], found.Next)
+        { MayBeStale = mayBeStale, Examined = found.Examined };
 }

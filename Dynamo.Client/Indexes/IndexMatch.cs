@@ -43,6 +43,9 @@ public sealed record IndexPage<T>(IReadOnlyList<IndexMatch<T>> Matches, string? 
     /// the index's state could not be read.
     /// </summary>
     public bool MayBeStale { get; init; }
+
+    /// <inheritdoc cref="QueryPage.Examined"/>
+    public long Examined { get; init; }
 }
 
 /// <summary>The result of a sweep.</summary>

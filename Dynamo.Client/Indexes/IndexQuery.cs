@@ -48,6 +48,9 @@ public sealed record IndexQuery(string Term)
     /// <inheritdoc cref="Proxy.LibrarySettings.Party"/>
     internal object? Party { get; init; }
 
+    /// <inheritdoc cref="DynamoQuery.Filter"/>
+    internal Filters.RecordFilter? Filter { get; init; }
+
     internal bool IsUnreadable { get; private init; }
 
     internal bool IsRange => (Prefix ?? From ?? Above ?? To ?? Below) is not null;

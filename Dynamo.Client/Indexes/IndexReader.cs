@@ -18,6 +18,9 @@ internal sealed record IndexSelection(string Term, Func<DynamoQuery, DynamoQuery
     public object? Party { get; init; }
 }
 
+/// <summary>One page of a lookup, and the number of entries that were read for it.</summary>
+internal sealed record FoundRecords(List<IndexedRecord> Records, string? Next, long Examined);
+
 /// <summary>The lookups of one index. Thread-safe.</summary>
 internal sealed class IndexReader(DynamoClient client, IndexDefinition definition)
 {
@@ -86,12 +89,12 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
 
     /// <summary>Like the page of a query, it ends early after a second, or at about 1 MiB.</summary>
     /// <inheritdoc cref="RequireCompleteAsync" path="/exception"/>
-    public async Task<(List<IndexedRecord> Records, string? Next)> PageAsync(
+    public async Task<FoundRecords> PageAsync(
         IndexStore store, IndexSelection selection, string token, CancellationToken stop)
     {
         var query = store.Layout.QueryOf(selection.Term, selection.Select);
         var page = new LookupPage(query, token, selection.Filter);
-        var seen = new HashSet<DynamoKey>();
+        var (seen, examined) = (new HashSet<DynamoKey>(), 0L);
         var (after, isTorn) = await ScanAsync(token).ConfigureAwait(false);
         // Between two requests, an entry may have moved from ahead of the scan to behind it.
         if (isTorn && token == "" && after is null && definition.MayHaveSortKeys)
@@ -99,7 +102,7 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
         var (records, next, deferred) = page.End(after);
         if (!await TryAddAsync(store, deferred.Where(placed => !seen.Contains(placed.Entry))).ConfigureAwait(false))
             records.AddRange(deferred.Take(query.PageSize() - records.Count).Select(placed => placed.Record));
-        return (records, next);
+        return new(records, next, examined);
 
         async Task<(string? After, bool IsTorn)> ScanAsync(string from)
         {
@@ -108,6 +111,7 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
             {
                 var request = query with { Limit = DynamoClient.RequestSize(Math.Max(1, page.Room), page.Skipped) };
                 var read = await client.QueryPageAsync(request, from, store.Majority, stop).ConfigureAwait(false);
+                examined += read.Examined;
                 DynamoItem[] entries = [.. read.Items.Where(entry => !seen.Contains(entry.Key))];
                 var filling = FillAsync(store, page, entries);
                 await Task.WhenAll(ConfirmAsync(store, read, stop), filling).ConfigureAwait(false);
@@ -176,7 +180,7 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
         while (used < entries.Count && page.Room > 0)
         {
             DynamoItem[] batch = [.. entries.Skip(used).Take(BatchSize(_recordBytes))];
-            var matches = await _checks.MatchAsync(store, batch, expectsDead: page.Skipped > page.Found)
+            var matches = await _checks.MatchAsync(store, batch, expectsDead: page.IsMostlyDead)
                 .ConfigureAwait(false);
             if (store.LargestRecord > 0) _recordBytes = store.LargestRecord;
             for (var i = 0; i < batch.Length && page.Room > 0; i++, used++)

@@ -40,15 +40,14 @@ internal abstract class Lookup<TPage>(DynamoClient client, string token, TimeSpa
         var page = index.Reader.PageAsync(store, selection, token, stop);
         var mayOmit = MayOmitAsync(index.Reader, store);
         await Task.WhenAll(page, mayOmit).ConfigureAwait(false);
-        var (records, next) = await page.ConfigureAwait(false);
-        return PageOf(records, next, mayBeStale | await mayOmit.ConfigureAwait(false));
+        return PageOf(await page.ConfigureAwait(false), mayBeStale | await mayOmit.ConfigureAwait(false));
     }
 
     /// <returns>The page must be marked, because it may leave out an unreadable record.</returns>
     /// <exception cref="DynamoFormatException">It would leave one out, and the lookup allows no stale result.</exception>
     protected abstract Task<bool> MayOmitAsync(IndexReader reader, IndexStore store);
 
-    protected abstract TPage PageOf(List<IndexedRecord> records, string? next, bool mayBeStale);
+    protected abstract TPage PageOf(FoundRecords found, bool mayBeStale);
 
     private async Task<TPage> AttemptAsync()
     {

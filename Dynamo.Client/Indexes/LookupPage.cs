@@ -20,11 +20,13 @@ internal sealed class LookupPage(DynamoQuery query, string token, Func<IndexedRe
     // The found records whose places the scan has not reached.
     private readonly List<Placed> _ahead = [];
     private long _bytes;
+    private int _dead;
 
     /// <summary>The entries that have added no record.</summary>
     public int Skipped { get; private set; }
 
-    public int Found => _found.Count;
+    /// <summary>Most entries so far were of records that lack the term.</summary>
+    public bool IsMostlyDead => 2 * _dead > Skipped + _found.Count;
 
     public int Room => _bytes >= DynamoClient.MaxPageBytes ? 0 : Math.Max(0, _size - (_found.Count - _ahead.Count));
 
@@ -42,6 +44,7 @@ internal sealed class LookupPage(DynamoQuery query, string token, Func<IndexedRe
         else
         {
             Skipped++;
+            if (record is null) _dead++;
         }
         _ahead.RemoveAll(found => Compare(found.Entry, entry.Key) <= 0);
     }

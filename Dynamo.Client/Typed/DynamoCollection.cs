@@ -51,8 +51,18 @@ public sealed class DynamoCollection<T>
         var query = QueryOf(select);
         var page = await _client.QueryPageAsync(query, token, _bucket.WithDemand(settings), cancellation)
             .ConfigureAwait(false);
-        return new([.. page.Items.Select(item => Resolved(item, query))], page.Next) { MayBeStale = page.MayBeStale };
+        return new([.. page.Items.Select(item => Resolved(item, query))], page.Next)
+        { MayBeStale = page.MayBeStale, Examined = page.Examined };
     }
+
+    /// <inheritdoc cref="ItemCounts.CountAsync" path="/*[not(self::param)]"/>
+    /// <param name="select">Adds a prefix, bounds or a limit to the query of all items; null: all are counted.</param>
+    /// <param name="settings">R, and the timeout of one page. No read may be stale.</param>
+    /// <param name="cancellation">Ends the count.</param>
+    public Task<long> CountAsync(
+        Func<DynamoQuery, DynamoQuery>? select = null, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        _client.CountAsync(QueryOf(select), _bucket.WithDemand(settings), cancellation);
 
     /// <inheritdoc cref="ItemDeletes.DeleteItemsAsync" path="/*[not(self::param)]"/>
     /// <param name="select">Adds a prefix, bounds or a limit to the query of all items; null: all are deleted.</param>

@@ -39,6 +39,9 @@ public sealed record VersionedPage<T>(IReadOnlyList<VersionedItem<T>> Items, str
 {
     /// <inheritdoc cref="QueryPage.MayBeStale"/>
     public bool MayBeStale { get; init; }
+
+    /// <inheritdoc cref="QueryPage.Examined"/>
+    public long Examined { get; init; }
 }
 
 /// <summary>The outcome for one item of several.</summary>

@@ -14,11 +14,23 @@ internal readonly record struct FieldTerm(string Key, string? Text)
     /// <summary>Other terms have the same key, such as the strings "1.1" and "1.10".</summary>
     public bool SharesKey => Key[0] == '#';
 
-    public static FieldTerm Of(IndexDeclaration index, string text)
+    public static FieldTerm Of(IndexDeclaration index, string text) => Of(text, index.IgnoresCase);
+
+    public static FieldTerm Of(string text, bool ignoresCase)
     {
-        if (index.IgnoresCase) text = CaseFolding.Fold(text);
+        if (ignoresCase) text = CaseFolding.Fold(text);
         return new(SortKeyFormat.EncodeNumber(text) is { } number ? $"#{number}" : $"={text}", text);
     }
+
+    /// <param name="field">No object.</param>
+    public static FieldTerm Of(JsonElement field, bool ignoresCase)
+    {
+        var term = Of(JsonFields.TextOf(field), ignoresCase);
+        return field.ValueKind == JsonValueKind.Number ? term with { Text = null } : term;
+    }
+
+    /// <summary>Whether this term of a document is the one that a lookup asks for.</summary>
+    public bool Is(FieldTerm asked) => this == asked || this == asked with { Text = null };
 }
 
 /// <summary>What a declared index finds in one value. Stored entries depend on these rules, so they never change.</summary>
@@ -65,18 +77,14 @@ internal sealed record FieldTerms(FieldTerm[] Terms, string Sort = "", string? F
         _ => "text",
     };
 
-    public bool Has(FieldTerm asked) => Array.Exists(Terms, term => term == asked || term == asked with { Text = null });
+    public bool Has(FieldTerm asked) => Array.Exists(Terms, term => term.Is(asked));
 
     private static FieldTerms Of(IndexDeclaration index, JsonElement root, int maxTerms)
     {
         var fields = JsonFields.Find(root, index.Path, maxTerms + 1);
         var terms = new List<FieldTerm>(fields.Count);
         foreach (var field in CollectionsMarshal.AsSpan(fields)[..Math.Min(fields.Count, maxTerms)])
-        {
-            if (field.ValueKind == JsonValueKind.Object) continue;
-            var term = FieldTerm.Of(index, JsonFields.TextOf(field));
-            terms.Add(field.ValueKind == JsonValueKind.Number ? term with { Text = null } : term);
-        }
+            if (field.ValueKind != JsonValueKind.Object) terms.Add(FieldTerm.Of(field, index.IgnoresCase));
         var fault = fields.Count > maxTerms ? $"{index.Path} has more than {maxTerms} terms"
             : terms.Count < fields.Count ? $"{index.Path} is an object" : null;
         var found = new FieldTerms([.. terms], Fault: fault) { HasMoreTerms = fields.Count > maxTerms };

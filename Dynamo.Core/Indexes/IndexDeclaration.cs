@@ -1,4 +1,3 @@
-using System.Text;
 using Dynamo.Core.Errors;
 
 namespace Dynamo.Core.Indexes;
@@ -20,8 +19,6 @@ public enum IndexSortType
 /// <param name="Path">Field names, joined by dots: address.city. Each element of an array on the way gives a term.</param>
 public sealed record IndexDeclaration(string Path)
 {
-    private const int MaxPathBytes = 256;
-
     // The type "time" of stored declarations keeps the parser with which their entries were written.
     private const string HourOffsetsWord = "time2";
 
@@ -83,10 +80,10 @@ public sealed record IndexDeclaration(string Path)
     internal Violation? Validate()
     {
         const string types = "text, number or time";
-        if (Validate(Path, "path", "the path") is { } badPath) return badPath;
+        if (JsonFields.ValidatePath(Path, "path", "the path") is { } badPath) return badPath;
         if (!Enum.IsDefined(SortType)) return new($"the sort type must be {types}", "sortType", types);
         if (SortPath is null) return SortType == IndexSortType.Text ? null : new("a sort type needs a sort path", "sortPath");
-        if (Validate(SortPath, "sortPath", "the sort path") is { } badSortPath) return badSortPath;
+        if (JsonFields.ValidatePath(SortPath, "sortPath", "the sort path") is { } badSortPath) return badSortPath;
         if (GivenSortType is not null) return null;
         return new(
             $"the sort path {SortPath} needs a sort type, because as text 10 sorts before 9: "
@@ -95,15 +92,4 @@ public sealed record IndexDeclaration(string Path)
     }
 
     private static IndexSortType SortTypeOf(string word) => (IndexSortType)Array.IndexOf(SortWords, word);
-
-    private static Violation? Validate(string? path, string field, string subject) =>
-        Encoding.UTF8.GetBytes(path ?? "") is not { Length: > 0 and <= MaxPathBytes } bytes
-            ? new($"{subject} must have 1 to {MaxPathBytes} bytes", field, $"1 to {MaxPathBytes} bytes")
-        : Encoding.UTF8.GetString(bytes) != path || path.Any(char.IsControl)
-            ? new($"{subject} must be Unicode text without control characters", field)
-        // JSONPath, JSON Pointer and jq's syntax would otherwise index nothing, without an error.
-        : path is ['$', '.', ..] or ['/', ..]
-            || path.Split('.').Any(name => name is "" or "*" or [.., ']'] || name != name.Trim())
-            ? new($"{subject} must be field names joined by dots, such as lines.sku (got '{path}')", field)
-        : null;
 }

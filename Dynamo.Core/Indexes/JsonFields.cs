@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Dynamo.Core.Errors;
 
 namespace Dynamo.Core.Indexes;
 
@@ -8,6 +9,7 @@ namespace Dynamo.Core.Indexes;
 internal static class JsonFields
 {
     private const int MaxDepth = 256;
+    private const int MaxPathBytes = 256;
     private static readonly JsonDocumentOptions Options = new() { MaxDepth = MaxDepth };
 
     /// <summary>Parses a value for one call of a function.</summary>
@@ -39,6 +41,17 @@ internal static class JsonFields
         Find(root, path, found, max);
         return found;
     }
+
+    public static Violation? ValidatePath(string? path, string field, string subject) =>
+        Encoding.UTF8.GetBytes(path ?? "") is not { Length: > 0 and <= MaxPathBytes } bytes
+            ? new($"{subject} must have 1 to {MaxPathBytes} bytes", field, $"1 to {MaxPathBytes} bytes")
+        : Encoding.UTF8.GetString(bytes) != path || path.Any(char.IsControl)
+            ? new($"{subject} must be Unicode text without control characters", field)
+        // JSONPath, JSON Pointer and jq's syntax would otherwise index nothing, without an error.
+        : path is ['$', '.', ..] or ['/', ..]
+            || path.Split('.').Any(name => name is "" or "*" or [.., ']'] || name != name.Trim())
+            ? new($"{subject} must be field names joined by dots, such as lines.sku (got '{path}')", field)
+        : null;
 
     public static string TextOf(JsonElement field) =>
         field.ValueKind == JsonValueKind.String ? field.GetString()! : field.GetRawText();

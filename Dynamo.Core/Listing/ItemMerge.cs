@@ -33,4 +33,11 @@ internal static class ItemMerge
                 new MergedItem(key.Key, key.IsSure ? sets.GetValueOrDefault(key.Key) : null)),
             merged.ScannedTo);
     }
+
+    /// <summary>The most records that any replica has read up to the end of a page.</summary>
+    public static int Examined(IReadOnlyList<ReplicaItems> replicas, SortRange range, StorageKey? scannedTo)
+    {
+        var covered = scannedTo is { } last ? range.UpTo(last.SortKey) : range;
+        return replicas.Select(replica => replica.Page.Keys.Count(key => covered.Contains(key.Key.SortKey))).DefaultIfEmpty().Max();
+    }
 }

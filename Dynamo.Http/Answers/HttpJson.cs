@@ -22,6 +22,7 @@ namespace Dynamo.Http.Answers;
 [JsonSerializable(typeof(KeysDocument))]
 [JsonSerializable(typeof(KeyName))]
 [JsonSerializable(typeof(QueryDocument))]
+[JsonSerializable(typeof(TotalDocument))]
 [JsonSerializable(typeof(DeletedItemsDocument))]
 [JsonSerializable(typeof(IndexOrder))]
 [JsonSerializable(typeof(IndexesDocument))]

@@ -92,8 +92,19 @@ internal sealed record KeysDocument(
 
 /// <summary>One page of a query.</summary>
 /// <param name="Next">The token of the next page, for `after`; absent: this is the last one.</param>
+/// <param name="Examined">The records that were read for the page, including deleted and expired ones.</param>
 /// <param name="Items">They are streamed, so they must stay the last member.</param>
-internal sealed record QueryDocument(string? Next, bool? MayBeStale, IReadOnlyList<KeyDocument> Items);
+internal sealed record QueryDocument(string? Next, bool? MayBeStale, long Examined, IReadOnlyList<KeyDocument> Items);
+
+/// <summary>The total of a query or a lookup.</summary>
+/// <param name="Count">The number of matches.</param>
+/// <param name="Sums">By the path of each summed field.</param>
+/// <param name="Examined">The records that were read, including deleted and expired ones.</param>
+internal sealed record TotalDocument(long Count, IReadOnlyDictionary<string, SumDocument> Sums, long Examined);
+
+/// <param name="Sum">Up to 28 digits, so read it as a decimal.</param>
+/// <param name="Missing">The matches that lack the field.</param>
+internal sealed record SumDocument(decimal Sum, long Missing);
 
 /// <param name="Deleted">The number of items that this request has deleted.</param>
 /// <param name="Next">The token of the next page. Absent: this was the last one.</param>

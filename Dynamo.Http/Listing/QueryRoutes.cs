@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Dynamo.Client;
 using Dynamo.Client.Bulk;
+using Dynamo.Client.Filters;
 using Dynamo.Client.Paging;
 using Dynamo.Client.Syntax;
 using Dynamo.Core.Listing;
@@ -21,13 +22,18 @@ internal sealed class QueryRoutes(NodeAccess node)
 {
     private const string Pattern = "/buckets/{bucket}/collections/{key}";
 
-    public static readonly ImmutableArray<RouteParameter> Range =
+    public static readonly ImmutableArray<RouteParameter> Bounds =
     [
         Text("prefix", "The first bytes of the sort keys. Default: all items."),
         Text("from", "The lowest sort key, included."),
         Text("above", "Only higher sort keys; in place of `from`."),
         Text("to", "The highest sort key, included."),
         Text("below", "Only lower sort keys; in place of `to`."),
+    ];
+
+    public static readonly ImmutableArray<RouteParameter> Range =
+    [
+        .. Bounds,
         new(
             "descending", ParameterPlace.Query, typeof(bool),
             "true: the highest sort key comes first. The bounds keep their meaning."),
@@ -37,13 +43,19 @@ internal sealed class QueryRoutes(NodeAccess node)
         Text("after", "The `next` token of the previous page. Repeat the other parameters. Default: from the start."),
     ];
 
-    private static readonly ImmutableArray<RouteParameter> Options = [.. Range, Names.SortType, .. RequestOptions.Read];
+    private static readonly ImmutableArray<RouteParameter> Options =
+        [.. Range, TotalRequest.Where, Names.SortType, .. RequestOptions.Read];
 
     private static readonly string[] Known = RequestOptions.NamesOf(Options);
 
     private static readonly ImmutableArray<RouteParameter> DeleteOptions = [.. Range, Names.SortType, .. RequestOptions.Delete];
 
     private static readonly string[] KnownToDelete = RequestOptions.NamesOf(DeleteOptions);
+
+    private static readonly ImmutableArray<RouteParameter> TotalOptions =
+        [.. Bounds, Names.SortType, .. TotalRequest.Options, .. RequestOptions.ReadQuorum.Except(RequestOptions.Timeout)];
+
+    private static readonly string[] KnownToTotal = RequestOptions.NamesOf(TotalOptions);
 
     public IEnumerable<Route> All =>
     [
@@ -56,8 +68,14 @@ internal sealed class QueryRoutes(NodeAccess node)
             Answers =
             [
                 new(200, "A page of items.", typeof(QueryDocument), MediaTypes.Json) { Headers = [ResponseHeaders.Stale] },
-                .. Failures.Request,
+                TotalRequest.NotJudged, .. Failures.Request,
             ],
+        },
+        new("GET", $"{Pattern}/total", "totalCollection", "keys", "Counts and sums a collection's items", TotalAsync)
+        {
+            Description = "Covers all items that the same query finds, and is never partial or stale.",
+            Parameters = [.. Names.Key, .. TotalOptions],
+            Answers = [TotalRequest.Found, TotalRequest.NotJudged, .. Failures.Request],
         },
         new("DELETE", Pattern, "deleteItems", "keys", "Deletes a page of a collection's items", DeleteAsync)
         {
@@ -76,9 +94,15 @@ internal sealed class QueryRoutes(NodeAccess node)
     private async Task QueryAsync(HttpContext http)
     {
         var text = new QueryText(http.Request, Known);
-        // An empty prefix selects all items, which only a delete refuses.
-        var query = QueryOf(http, text, name => name == "prefix" && text.Parts(name) is [{ IsEmpty: true }] ? [] : text.Parts(name));
+        var query = ReadQueryOf(http, text) with { Filter = RecordFilter.OfPages(text.Texts("where")) };
         await SendAsync(http, await ReadPageAsync(http, text, query, RequestOptions.Of(text)), text.Notation);
+    }
+
+    private Task TotalAsync(HttpContext http)
+    {
+        var text = new QueryText(http.Request, KnownToTotal);
+        var (query, settings) = (ReadQueryOf(http, text), RequestOptions.Of(text) with { Timeout = null });
+        return TotalRequest.AnswerAsync(http, text, (filter, stop) => Totals.OfQueryAsync(node.Client, query, filter, settings, stop));
     }
 
     private async Task DeleteAsync(HttpContext http)
@@ -99,6 +123,10 @@ internal sealed class QueryRoutes(NodeAccess node)
         await Answer.JsonAsync(http, new DeletedItemsDocument(deleted, page.Next), HttpJson.Plain.DeletedItemsDocument);
     }
 
+    // An empty prefix selects all items, which only a delete refuses.
+    private static DynamoQuery ReadQueryOf(HttpContext http, QueryText text) =>
+        QueryOf(http, text, name => name == "prefix" && text.Parts(name) is [{ IsEmpty: true }] ? [] : text.Parts(name));
+
     private static DynamoQuery QueryOf(
         HttpContext http, QueryText text, Func<string, IReadOnlyList<ReadOnlyMemory<byte>>> partsOf) =>
         text.Notation.QueryOf(PathNames.KeyOf(http), partsOf) with
@@ -111,7 +139,7 @@ internal sealed class QueryRoutes(NodeAccess node)
     {
         var token = text.Text("after") ?? "";
         return node.Reads.PageAsync(
-            http, query.Collection, query.Limit,
+            http, query.Collection, query.Filter is null ? query.Limit : PageMerge.MaxKeys,
             () => node.Client.QueryPageAsync(query, token, settings, http.RequestAborted));
     }
 
@@ -119,7 +147,7 @@ internal sealed class QueryRoutes(NodeAccess node)
     {
         Answer.MarkStale(http.Response, page.MayBeStale);
         var document = JsonSerializer.SerializeToUtf8Bytes(
-            new QueryDocument(page.Next, page.MayBeStale ? true : null, []), HttpJson.Plain.QueryDocument);
+            new QueryDocument(page.Next, page.MayBeStale ? true : null, page.Examined, []), HttpJson.Plain.QueryDocument);
         await KeyResults.FillAsync(http, document, page.Items.Select(item => JsonOf(item, notation)).ToAsyncEnumerable());
     }
 

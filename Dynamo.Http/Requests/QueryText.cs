@@ -37,7 +37,7 @@ internal sealed class QueryText
         var types = _values.GetValueOrDefault(SortNotation.TypeField);
         foreach (var (name, values) in _values)
         {
-            if (values.Count == 1 || (types is not null && TupleNames.Contains(name))) continue;
+            if (values.Count == 1 || name is "where" or "sum" || (types is not null && TupleNames.Contains(name))) continue;
             throw new ProblemException(400, $"{name}: given more than once", name, "once");
         }
         Notation = types is null ? Untyped : new([.. types.Select(TypeOf)], IsCommandLine: false);
@@ -70,6 +70,11 @@ internal sealed class QueryText
     /// <returns>Null: it is not given.</returns>
     /// <exception cref="ProblemException">It is not UTF-8.</exception>
     public string? Text(string name) => _values.TryGetValue(name, out var values) ? PercentText.Text(values[0], name) : null;
+
+    /// <summary>The values of a parameter that may be repeated.</summary>
+    /// <exception cref="ProblemException">One is not UTF-8.</exception>
+    public string[] Texts(string name) =>
+        _values.TryGetValue(name, out var values) ? [.. values.Select(value => PercentText.Text(value, name))] : [];
 
     /// <returns>Null: it is not given.</returns>
     /// <exception cref="ProblemException">It is not a number of the range.</exception>

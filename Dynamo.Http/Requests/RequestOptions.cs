@@ -20,7 +20,7 @@ internal static class RequestOptions
         "true: without a quorum, read from the replicas that respond, and mark the response. "
         + "Default: the bucket's, unless r or pr is given.");
 
-    private static readonly ImmutableArray<RouteParameter> ReadQuorum =
+    public static readonly ImmutableArray<RouteParameter> ReadQuorum =
     [
         Query("r", typeof(int), "Replicas that must answer, 1 to N. Default: the bucket's."),
         Query("pr", typeof(int), "Primaries that must answer, 0 to N. Default: the bucket's."),

@@ -22,8 +22,11 @@ internal static class ReplyCodec
     // Prefix of a get's reply, before its metadata.
     private const byte Settled = 13;
 
+    // A query's reply that begins with its tally.
+    private const byte Tallied = 16;
+
     // All numbers and lengths around the rows of a page.
-    private const int MaxFrameBytes = 48;
+    private const int MaxFrameBytes = 56;
 
     public static void Write(ByteWriter to, ClientReplies replies)
     {
@@ -83,7 +86,7 @@ internal static class ReplyCodec
                 if (listed.Next is { } next) RequestCodec.Write(to, next);
                 break;
             case QueryReply page:
-                BeginQueried(to, page.Id, page.Items.Length);
+                BeginQueried(to, page.Id, page.Tally, page.Items.Length);
                 foreach (var item in page.Items)
                 {
                     to.Bytes(item.SortKey.Span);
@@ -106,10 +109,11 @@ internal static class ReplyCodec
     }
 
     /// <summary>A <see cref="QueryReply"/> whose items are encoded already: each is a sort key and a row.</summary>
-    public static EncodedReply EncodeQueried(long id, int count, ReadOnlySpan<byte> items, ReadOnlySpan<byte> scannedTo, int r)
+    public static EncodedReply EncodeQueried(
+        long id, PageTally? tally, int count, ReadOnlySpan<byte> items, ReadOnlySpan<byte> scannedTo, int r)
     {
         var to = new ByteWriter(MaxFrameBytes + items.Length + scannedTo.Length);
-        BeginQueried(to, id, count);
+        BeginQueried(to, id, tally, count);
         to.Append(items);
         EndQueried(to, scannedTo, r);
         return new(id, to.WrittenMemory);
@@ -173,10 +177,15 @@ internal static class ReplyCodec
         to.Count(values);
     }
 
-    private static void BeginQueried(ByteWriter to, long id, int items)
+    private static void BeginQueried(ByteWriter to, long id, PageTally? tally, int items)
     {
-        to.Byte(Queried);
+        to.Byte(tally is null ? Queried : Tallied);
         to.Count(id);
+        if (tally is var (examined, counted))
+        {
+            to.Count(examined);
+            to.Count(counted);
+        }
         to.Count(items);
     }
 
@@ -212,9 +221,10 @@ internal static class ReplyCodec
                 var keys = ImmutableArray.CreateBuilder<StorageKey>(from.ListLength(3));
                 while (keys.Count < keys.Capacity) keys.Add(from.Key());
                 return new ListReply(id, keys.MoveToImmutable(), from.Bool() ? RequestCodec.ReadPlace(ref from) : null);
-            case Queried:
+            case Queried or Tallied:
+                PageTally? tally = kind == Tallied ? new(from.Int(), from.Int()) : null;
                 var items = from.List(2, static (ref item) => new QueriedItem(item.Bytes(), item.Nullable(ReadGot)));
-                return new QueryReply(id, items, from.Bytes(), from.Int());
+                return new QueryReply(id, items, from.Bytes(), from.Int()) { Tally = tally };
             case GotPage: return new GetPageReply(id, from.List(1, static (ref row) => row.Nullable(ReadGot)));
             case DonePage: return new PutPageReply(id, from.List(1, static (ref item) => item.Bool()));
             case FailedWithCode: return ReadFailure(ref from, id);

@@ -29,6 +29,9 @@ internal static class RequestCodec
     // From feature level 0.16.0.
     private const byte GetPage = 15, PutPage = 16;
 
+    // A flag in the size of a query. A node of 0.15.0 takes it for the largest size.
+    private const int CountFlag = 1 << 30;
+
     // A flag in the kind, which is always set. The two bits below it hold StaleReads.
     private const byte WantsCodes = 0x80;
     private const int StaleShift = 5, KindMask = (1 << StaleShift) - 1;
@@ -119,13 +122,13 @@ internal static class RequestCodec
         to.Count(request.Id);
         to.Key(request.Key);
         to.Count(request.TimeoutMs);
-        // A forwarded get has a kind of its own, so a get uses this byte for another flag.
-        to.Bool(request is GetRequest get ? get.WantsMetadata : request.IsForwarded);
+        // A forwarded get has a kind of its own, and no query is forwarded, so they use this byte for other flags.
+        to.Bool(request is GetRequest get ? get.WantsMetadata : request is QueryRequest { WantsTally: true } or { IsForwarded: true });
         Write(to, request.Quorum);
         if (request is QueryRequest query)
         {
             ItemsCodec.Write(to, query.Range);
-            to.Count(query.Max);
+            to.Count(query.Max | (query.IsCount ? CountFlag : 0));
         }
         if (request is not PutRequest put) return;
         to.Fixed64(put.WriteId);
@@ -200,8 +203,11 @@ internal static class RequestCodec
         var forwarded = from.Bool();
         var quorum = ReadQuorum(ref from);
         if (kind == Query)
-            return new QueryRequest(id, key, ItemsCodec.ReadRange(ref from), from.Int(), quorum, timeout)
-            { Stale = stale };
+        {
+            var (range, max) = (ItemsCodec.ReadRange(ref from), from.Int());
+            return new QueryRequest(id, key, range, max & ~CountFlag, quorum, timeout)
+            { Stale = stale, WantsTally = forwarded, IsCount = (max & CountFlag) != 0 };
+        }
         if (kind is Get or GetContext or GetQueried or GetForwarded)
             return new GetRequest(id, key, quorum, timeout, IsForwarded: kind == GetForwarded)
             {

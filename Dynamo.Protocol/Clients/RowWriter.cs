@@ -31,6 +31,15 @@ internal sealed record RowWriter(ContextToken Tokens, long NowMs, int Answered)
     /// <summary>Writes a row that leaves its key to a get.</summary>
     public static void WriteEmpty(ByteWriter to) => to.Bool(false);
 
+    /// <inheritdoc cref="Write(ByteWriter, StorageKey, EncodedRecord, Span{byte})" path="/param"/>
+    public static bool IsLive(EncodedRecord stored, long nowMs, Span<byte> content)
+    {
+        if (stored.Bytes.IsEmpty) return false;
+        if (PlainRecord.TryRead(stored.Bytes, content, out var plain)) return plain.IsLive(nowMs);
+        var from = ByteReader.OfLent(stored.Bytes);
+        return !VersionCodec.ReadRecord(ref from).Versions.IsGone(nowMs);
+    }
+
     /// <param name="content">Scratch space of <see cref="PlainRecord.MaxContentBytes"/>.</param>
     public WrittenRow Write(ByteWriter to, StorageKey key, EncodedRecord stored, Span<byte> content)
     {

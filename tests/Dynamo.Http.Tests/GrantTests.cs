@@ -14,7 +14,7 @@ public sealed partial class GrantTests : IAsyncLifetime
     {
         ["none"] = "listBuckets getLive getReady getCanStop",
         ["read"] = "getKey batchGet listKeys queryCollection watchBucket getCounter getSet getRegister getFlag getMap"
-            + " findByIndex listIndexes",
+            + " findByIndex listIndexes totalCollection totalByIndex",
         ["write"] = "putKey deleteKey deleteItems batchPut updateCounter updateSet updateRegister updateFlag updateMap",
         ["ops"] = "getMetrics",
     }.SelectMany(row => row.Value.Split(' '), (row, route) => (route, row.Key)).ToDictionary();

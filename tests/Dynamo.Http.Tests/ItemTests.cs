@@ -44,7 +44,7 @@ public sealed class ItemTests(HttpNode node) : IClassFixture<HttpNode>
         Assert.InRange(items[2].GetProperty("metadata")[0].GetProperty("ttlMs").GetInt64(), 1, 3_600_000);
         await node.PutAsync($"{Bucket}/keys/k?sort=a", "both", ("X-Dynamo-Context", $"{items[0].GetProperty("context")}"));
         Assert.Equal("both", (await node.GetAsync($"{Bucket}/keys/k?sort=a")).Text);
-        Assert.Equal("""{"items":[]}""", (await node.GetAsync($"{Bucket}/collections/other")).Text);
+        Assert.Equal("""{"examined":0,"items":[]}""", (await node.GetAsync($"{Bucket}/collections/other")).Text);
     }
 
     [Theory]

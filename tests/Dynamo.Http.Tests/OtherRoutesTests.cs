@@ -153,7 +153,7 @@ public sealed class OtherRoutesTests(HttpNode node) : IClassFixture<HttpNode>
     {
         var paths = (await node.GetAsync("/openapi/v1.json")).Json.GetProperty("paths");
         var operations = paths.EnumerateObject().SelectMany(p => p.Value.EnumerateObject()).ToArray();
-        Assert.Equal(53, operations.Length);
+        Assert.Equal(55, operations.Length);
         Assert.All(operations, o => Assert.NotEqual("", o.Value.GetProperty("summary").GetString()));
         Assert.Contains(
             "dynamo.limits.value-bytes (65536", paths.GetProperty("/buckets/{bucket}/keys/{key}").GetProperty("put").GetProperty("requestBody").GetProperty("description").GetString(),

@@ -8,6 +8,7 @@ public sealed class FolderTests
     private static readonly (string Importer, string Imported)[] Allowed =
     [
         ("Dynamo.Client.Bulk", "Dynamo.Client"),
+        ("Dynamo.Client.Filters", "Dynamo.Client"),
         ("Dynamo.Client.Paging", "Dynamo.Client"),
         ("Dynamo.Client.Proxy", "Dynamo.Client"),
         ("Dynamo.Client.Startup", "Dynamo.Client"),

@@ -262,6 +262,9 @@ internal static class Samples
         ["queried"] = new ClientReplies(
             [new QueryReply(1, [new("a"u8.ToArray(), new(0, ["v"u8.ToArray()], default, 2)), new("b"u8.ToArray(), null)],
                 "c"u8.ToArray(), 2)], 0),
+        ["count"] = new ClientBatch(
+            [new QueryRequest(1, Item, SortRange.All, 20, QuorumOverrides.None, 0) { WantsTally = true, IsCount = true }]),
+        ["tally"] = new ClientReplies([new QueryReply(1, [], "b"u8.ToArray(), 2) { Tally = new(9, 8) }], 7),
         ["page claims"] = new ProofBatch([new(Item, new SortRange([1], [2], IsDescending: true), 20, new(7, 8))]),
         ["page verdicts"] = new ProofVerdicts([ProofVerdict.Equal, ProofVerdict.Differs, ProofVerdict.Abstains]),
         ["get page"] = new ClientBatch([new GetPageRequest(1, [Cart, Item], QuorumOverrides.None, 0) { IsContextOnly = true }]),

@@ -41,7 +41,7 @@ internal static class Courses
         ["ProofsSkipped"] = new(Rule.CompleteQueries, Three, PageCourses.QueryAfterMissedPuts),
         ["ProofsLackTombstones"] = new(Rule.CompleteQueries, Three, PageCourses.QueryAfterMissedDeletes),
         ["RunsPatchedLate"] = new(Rule.CompleteQueries, Three, PageCourses.QueryBetweenPuts),
-        ["WitnessesSeeNoKeys"] = new(Rule.ReadsSeeWrites, Three, PageCourses.GetBatchAfterMissedPuts),
+        ["WitnessesSeeNoKeys"] = new(Rule.StrictQuorums, Three, PageCourses.GetBatchAfterMissedPuts),
         ["PagesLoseContexts"] = new(Rule.BulkOrder, Three, PageCourses.OverwriteInBulk),
         ["PagesStoreOneWrite"] = new(Rule.BulkOrder, Three, PageCourses.OverwriteInBulk),
         ["ExportsReadOneReplica"] = new(Rule.CompleteListing, Three, run =>

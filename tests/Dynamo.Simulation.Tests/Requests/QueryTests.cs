@@ -4,6 +4,7 @@ using Dynamo.Backup;
 using Dynamo.Backup.Restore;
 using Dynamo.Backup.Tests;
 using Dynamo.Client;
+using Dynamo.Client.Filters;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Membership;
@@ -121,6 +122,7 @@ public sealed class QueryTests
         Assert.Equal(Sorts(0, 60, descending), s.Query(descending, pageSize: 1, betweenPages: () =>
         {
             s.Cluster.World.RunFor(TimeSpan.FromMilliseconds(400));
+            Assert.Equal(60, s.Cluster.Run(s.Client.CountAsync(new(s.Key)), Limit));
             if (++pages != 30) return;
             Assert.True(s.Cluster.State.Ring.IsSettled);
             s.Cluster.Kill(spare, losesTail: false);
@@ -137,6 +139,37 @@ public sealed class QueryTests
         for (var i = 0; i < 9; i++) s.Store(Sort(i), Value(1), s.Nodes);
         for (var i = 0; i < 6; i++) s.Store(Sort(i), Deleted(Value(1)), s.Nodes.Where((_, node) => node != i % 3));
         Assert.Equal(Sorts(6, 3, descending), s.Query(descending, pageSize: 2));
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_total_judges_the_newest_values_beside_a_stale_replica(bool sums) => Run(s =>
+    {
+        var old = VersionSet.Empty.Put(new Write(CausalContext.Empty, "{\"n\":1}"u8.ToArray(), false, 0, 0), new(new(new(1), 1), 1));
+        var newer = old.Put(new Write(old.Clock, "{\"n\":5}"u8.ToArray(), false, 0, 0), new(new(new(1), 1), 2));
+        for (var i = 0; i < 1200; i++) s.Store(Sort(i), old, s.Nodes);
+        for (var i = 0; i < 30; i++)
+            s.Store(Sort(40 * i), i < 12 ? Deleted(old) : newer, s.Nodes.Where((_, node) => node != i % 3));
+        var filter = sums ? RecordFilter.Of(["n>1"], ["n"]) : RecordFilter.Of([], []);
+
+        var total = s.Cluster.Run(Totals.OfQueryAsync(s.Client, new("c"), filter, null, default), Limit);
+
+        Assert.Equal(sums ? (18, 90) : (1188, 0), (total.Count, total.Sums.Sum(field => field.Sum.Sum)));
+        Assert.InRange(total.Examined, 1200, 1500);
+    });
+
+    [Fact]
+    public void A_count_transfers_no_values() => Run(s =>
+    {
+        for (var i = 0; i < 30; i++) s.Store(Sort(i), Value(100), s.Nodes);
+        var rows = 0;
+        s.Cluster.World.Arrived = (_, message) =>
+            rows += (message as ClientReplies)?.Replies.OfType<QueryReply>().Sum(reply => reply.Items.Length) ?? 0;
+
+        Assert.Equal(30, s.Cluster.Run(s.Client.CountAsync(new("c")), Limit));
+        Assert.Equal(7, s.Cluster.Run(s.Client.CountAsync(new("c") { Limit = 7 }), Limit));
+        Assert.Equal(0, rows);
     });
 
     [Theory]

@@ -50,6 +50,13 @@ internal sealed class DynamoFeatures(LoadedSystem system) : IFeatures
             case "query":
                 await system.ForEachNumberAsync(0, Items, OverwriteItemAsync);
                 return key => QueryAsync(new(new("k", "items")) { From = $"{key % (Items - Page):d6}" });
+            case "count" or "sum" or "filter":
+                var meter = new DynamoKey("k", "readings");
+                await _client.WriteAllAsync(Enumerable.Range(0, Readings).Select(number =>
+                    BulkWrite.Overwrite(meter with { Sort = $"{number:d6}" }, Encoding.UTF8.GetBytes(ReadingOf(number)))));
+                await system.SettleAsync();
+                // .NET programs filter and sum with LINQ.
+                return row == "count" ? async _ => Expect(Readings, (int)await _client.CountAsync(new(meter))) : null;
             case "item-overwrite": return OverwriteItemAsync;
             case "latest":
                 await LoadItemsAsync("series", Series, Page, _value);

@@ -5,7 +5,7 @@ namespace Dynamo.Bench.Rivals;
 internal sealed record FeatureRow(string Id, string Title, int InFlight)
 {
     public const int Keys = 20_000, Items = 10_000, Page = 20, Batch = 100, Sets = 64, SetSize = 1000;
-    public const int Series = 10_000, WritesPerSecond = 1000;
+    public const int Readings = 100_000, Series = 10_000, WritesPerSecond = 1000;
     public const int ColdItemBytes = 1000, ColdItemsPerCollection = 1000;
 
     /// <summary>Each of the <see cref="Items"/> indexed records has one of these terms.</summary>
@@ -25,6 +25,9 @@ internal sealed record FeatureRow(string Id, string Title, int InFlight)
         new("latest", "The latest 20 items, beside appends", 64) { Writes = "append" },
         new("cold-query", "Queries on four times the cache", 64),
         new("batch-get", "Gets of 100 keys in a batch", 8),
+        new("count", "Counts of 100,000 items", 1),
+        new("sum", "Sums of 100,000 items", 1),
+        new("filter", "Filters that keep 1,000 of them", 1),
         new("listing", "Listings of 20,000 keys", 1),
         new("lookup", "Index lookups of 20 records", 16),
         new("lookup-writes", "The same beside overwrites", 16) { Request = "lookup", Writes = "indexed-overwrite" },
@@ -36,6 +39,9 @@ internal sealed record FeatureRow(string Id, string Title, int InFlight)
 
     /// <summary>The request that runs beside it, <see cref="WritesPerSecond"/> times a second. Null: none does.</summary>
     public string? Writes { get; private init; }
+
+    /// <summary>A hundredth of the <see cref="Readings"/> have each kind.</summary>
+    public static string ReadingOf(int number) => $$"""{"kind":"k{{number % 100}}","units":{{number % 977}},"meter":"meter-7"}""";
 
     /// <summary>So many collections take over four times the record cache, which is at most a tenth of a small node.</summary>
     public static int ColdCollections(int memoryMiB) => memoryMiB * 2 / 5;

@@ -21,6 +21,10 @@ internal sealed class PostgresFeatures(PostgresClient client, int memoryMiB) : I
         from generate_series(0, {Items - 1}) g;
         alter table people add primary key (k);
         create index on people ((v->>'mail'));
+        create table readings as
+        select 0 k, g s, jsonb_build_object('kind', 'k' || g % 100, 'units', g % 977, 'meter', 'meter-7') v
+        from generate_series(0, {Readings - 1}) g;
+        alter table readings add primary key (k, s);
         create table sets as select k, 'member-' || lpad(m::text, 8, '0') m
         from generate_series(0, {Sets - 1}) k, generate_series(0, {SetSize - 1}) m;
         alter table sets add primary key (k, m);
@@ -63,6 +67,10 @@ internal sealed class PostgresFeatures(PostgresClient client, int memoryMiB) : I
                 $"select s, v from cold where k = $1 and s >= $2 order by s limit {Page}", Number(key % collections),
                 Number(Random.Shared.Next(ColdItemsPerCollection - Page))),
             "batch-get" => key => client.ReadAllAsync("select k, v from plain where k = any($1)", BatchFrom(key)),
+            "count" => _ => client.ReadAllAsync("select count(*) from readings where k = 0"),
+            "sum" => _ => client.ReadAllAsync("select count(*), sum((v->>'units')::numeric) from readings where k = 0"),
+            "filter" => key =>
+                client.ReadAllAsync("select s, v from readings where k = 0 and v->>'kind' = $1 order by s", Text($"k{key % 100}")),
             "listing" => _ => client.ReadAllAsync("select k from plain order by k"),
             "lookup" => key => client.ReadAllAsync("select k, v from people where v->>'mail' = $1", Text($"m{key % Terms}")),
             _ => key => client.WriteAsync(
