@@ -76,6 +76,24 @@ public sealed class DynamoLedger<T, TLine>
         await foreach (var line in merged.ConfigureAwait(false)) yield return line;
     }
 
+    /// <summary>Compares the document's count of operations with its lines, as after a restore. It writes nothing.</summary>
+    /// <remarks>
+    /// With more lines than operations, the document lacks changes whose ids count as applied. With fewer, an id could be
+    /// applied again. A closed ledger whose lines were erased, or one that was converted from a plain log, rightly has fewer.
+    /// </remarks>
+    /// <param name="cancellation">Ends the read.</param>
+    /// <exception cref="DynamoException">See its derived types.</exception>
+    public async Task<LedgerCheck> CheckAsync(CancellationToken cancellation = default)
+    {
+        var first = LogOf(await Documents.GetAsync(Key, RequestSettings.Permanent, cancellation).ConfigureAwait(false));
+        var pending = first.Pending.Select(line => DynamoSortKey.FromText(line.Id)).ToHashSet();
+        var stored = LinesOf(first).Items.QueryAsync(all => all with { ErrorsPerItem = true }, RequestSettings.Majority, cancellation);
+        var lines = pending.Count + await stored.LongCountAsync(item => !pending.Contains(item.Sort), cancellation).ConfigureAwait(false);
+        // The lines may include any of the operations that were applied meanwhile.
+        var last = LogOf(await Documents.GetAsync(Key, RequestSettings.Permanent, cancellation).ConfigureAwait(false));
+        return new(Math.Max(first.Count, Math.Min(lines, last.Count)), lines);
+    }
+
     /// <summary>
     /// Deletes the document for good: writes its pending lines, and replaces it by one that refuses every new operation.
     /// The lines stay. A key without a value would let a delayed call create the document again.

@@ -57,6 +57,23 @@ public sealed class LedgerTests : IClassFixture<OneNode>, IAsyncLifetime
         Assert.Equal((1, null), await Lines.GetAsync("b") is var line ? (line.Siblings, line.Ttl) : default);
     }
 
+    [Fact]
+    public async Task A_check_finds_a_document_that_is_ahead_of_its_lines_or_behind_them()
+    {
+        Assert.True((await Ledger.CheckAsync()).Agrees);
+        await BookAsync("a", 1);
+        var early = Encoding.UTF8.GetBytes(await JsonAsync());
+        await BookAsync("b", 1);
+        await BookAsync("c", 1);
+        await Lines.RemoveAsync("c");
+        Assert.Equal((true, 3), await Ledger.CheckAsync() is var pending ? (pending.Agrees, pending.Lines) : default);
+
+        await Lines.RemoveAsync("a");
+        Assert.Equal("3 operations, 2 lines", $"{await Ledger.CheckAsync()}");
+        await _node.Client.OverwriteAsync(new(_key, "wallets"), early);
+        Assert.Equal("1 operations, 2 lines", $"{await Ledger.CheckAsync()}");
+    }
+
     [Theory]
     [InlineData("a")]
     [InlineData("b")]
