@@ -126,9 +126,13 @@ public sealed class ClusterBackup(
         using var stores = new ClusterStores(admin.Nodes, cluster, timeout, cancellation);
 
         progress?.Report(new BackupProgress("reading hints", 0, 0));
+        var clusterTimes = await stores.HoldReapingAsync();
         var hintParts = new HintParts(stores, parts, cancellation);
         var hints = await hintParts.SaveAsync();
-        var copies = await TakeSnapshotsAsync(node, stores, mayRetake);
+        await stores.TakeSnapshotsAsync();
+        var span = clusterTimes is [] ? null
+            : new BackupSpan(clusterTimes.Min(), clusterTimes.Max() + (admin.Nodes.Now - startedAt));
+        var copies = await AwaitSnapshotsAsync(node, stores, mayRetake);
         var spread = admin.Nodes.Now - startedAt;
         var partitions = new PartitionParts(stores, copies, parts, progress, cancellation);
         var saved = await partitions.SaveAsync();
@@ -148,6 +152,7 @@ public sealed class ClusterBackup(
                 .SelectMany(chain => chain.Layers)])
         {
             Founding = cluster.State.Header.FoundingId,
+            Span = span,
             Grants = GrantEntries.All(cluster.State.Entries).ToArray() is [_, ..] grants ? grants : null,
             DeniesByDefault = GrantEntries.DeniesByDefault(cluster.State.Entries),
             OtherIndexSites = otherSites is [] ? null : otherSites,
@@ -190,9 +195,8 @@ public sealed class ClusterBackup(
         return false;
     }
 
-    private async Task<IReadOnlyList<StoreCopy>> TakeSnapshotsAsync(NodeAddress node, ClusterStores stores, bool mayRetake)
+    private async Task<IReadOnlyList<StoreCopy>> AwaitSnapshotsAsync(NodeAddress node, ClusterStores stores, bool mayRetake)
     {
-        await stores.AskAllAsync(store => store.TakeSnapshotAsync(stores.Ring.PartitionCount));
         await CheckCoverageAsync(stores, mayRetake);
         // What a node has handed over to a newcomer by now is with that one only.
         var now = await TrackerOf(node, stores.Cluster).RefreshAsync();

@@ -19,16 +19,19 @@ namespace Dynamo.Actors.Backup;
 /// foreground, and a snapshot that nobody has asked for in a while is removed.
 /// </summary>
 internal sealed class SnapshotActor(
-    NodeId self, BucketOptions defaults, IStorageEngine engine, LossRecord losses, BackgroundPace pace, int pageBytes)
+    NodeId self, BucketOptions defaults, IStorageEngine engine, LossRecord losses, ReapingHolds holds, BackgroundPace pace,
+    int pageBytes)
     : UntypedActor, IWithTimers
 {
     // Backups that were killed leave theirs behind, so the one that was read longest ago gives way.
     private const int MaxSnapshots = 8;
     private static readonly TimeSpan MaxIdle = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxHold = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HintScans _hints = new(engine, Context.Parent, pageBytes);
     private readonly KnownParts _known = new();
+    private readonly ExpiryClock _clock = new(Context.System.Scheduler);
 
     // The one that was read last is at the end.
     private readonly List<Open> _open = [];
@@ -39,13 +42,16 @@ internal sealed class SnapshotActor(
 
     /// <param name="pageBytes">Bound of one answer; a larger item goes alone.</param>
     public static Props Props(
-        NodeId self, BucketOptions defaults, IStorageEngine engine, LossRecord losses, BackgroundPace pace, int pageBytes) =>
-        Akka.Actor.Props.Create(() => new SnapshotActor(self, defaults, engine, losses, pace, pageBytes));
+        NodeId self, BucketOptions defaults, IStorageEngine engine, LossRecord losses, ReapingHolds holds, BackgroundPace pace,
+        int pageBytes) =>
+        Akka.Actor.Props.Create(() => new SnapshotActor(self, defaults, engine, losses, holds, pace, pageBytes));
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
+            case HoldReaping asked: Sender.Tell(Hold(asked)); break;
+            case HoldLapsed lapsed: holds.Remove(lapsed.Id); break;
             case TakeSnapshot asked: Sender.Tell(Try(() => Take(asked))); break;
             case SnapshotQuery asked: Sender.Tell(Try(() => Find(asked.Id).State)); break;
             case CoverageQuery asked:
@@ -56,14 +62,30 @@ internal sealed class SnapshotActor(
                 break;
             case HintRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(_hints.Page(asked.Owner, asked.At)))); break;
             case DropSnapshot drop: End(drop.Id, "its backup has ended"); break;
-            case ViewChanged changed: _view = changed.View; break;
+            case ViewChanged changed:
+                _view = changed.View;
+                _clock.Use(changed);
+                break;
             case Step: Advance(); break;
             case Idle idle: End(idle.Id, $"nobody has read it for {MaxIdle.TotalMinutes:0} minutes"); break;
             default: Unhandled(message); break;
         }
     }
 
-    protected override void PostStop() => _open.ForEach(open => open.Snapshot.Dispose());
+    protected override void PostStop()
+    {
+        holds.Clear();
+        _open.ForEach(open => open.Snapshot.Dispose());
+    }
+
+    private IWireMessage Hold(HoldReaping asked)
+    {
+        if (asked.IsRenewal && !holds.Has(asked.Id))
+            return new AdminRefused("it was restarted or out of reach since the backup began");
+        holds.Add(asked.Id);
+        Timers.StartSingleTimer(new HoldLapsed(asked.Id), new HoldLapsed(asked.Id), MaxHold);
+        return new ReapingHeld(_clock.NowMs);
+    }
 
     private SnapshotCoverage CoverageOf(Snapshot snapshot) =>
         new(snapshot.Coverage with { Lost = losses.PartitionsOf(snapshot.PartitionCount) });
@@ -79,6 +101,7 @@ internal sealed class SnapshotActor(
         var snapshot = new Snapshot(asked.Id, engine.Store, engine.TakeSnapshot(), parts, new DamagedRecords(Context.Parent),
             coverage, pageBytes, _known);
         _open.Add(new(snapshot, _hints.Damaged));
+        holds.Remove(asked.Id);
         _log.Info("a backup reads the store");
         StepSoon();
         return Find(asked.Id).State;
@@ -117,6 +140,7 @@ internal sealed class SnapshotActor(
 
     private void End(ulong id, string reason)
     {
+        holds.Remove(id);
         if (_open.Find(open => open.Snapshot.Id == id) is not { } ended) return;
         Timers.Cancel(id);
         _lastEnd = (id, reason);
@@ -152,6 +176,8 @@ internal sealed class SnapshotActor(
     }
 
     private sealed record Idle(ulong Id);
+
+    private sealed record HoldLapsed(ulong Id);
 
     private sealed record Open(Snapshot Snapshot, int DamagedHints)
     {

@@ -225,13 +225,13 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
 
     private void StartActors()
     {
-        var hintsUnderWay = new HintsUnderWay();
+        var (hintsUnderWay, holds) = (new HintsUnderWay(), new ReapingHolds());
         var reads = ReplicaReader.Props(_self.Id, _engine, hintsUnderWay, _settings.Limits.BatchBytes);
         var sizing = NodeSizing.Of(_settings);
         var readers = Enumerable.Range(1, sizing.Readers)
             .Select(i => Start(i == 1 ? NodePaths.Reader : $"{NodePaths.Reader}{i}", NearStore(reads))).ToArray();
         var scanner = Start(NodePaths.Scanner, NearStore(
-            ReplicaReader.Props(_self.Id, _engine, hintsUnderWay, _settings.Limits.BatchBytes, isWitness: false)));
+            ReplicaReader.Props(_self.Id, _engine, hintsUnderWay, _settings.Limits.BatchBytes, isWitness: false, holds)));
         var expiry = Start(NodePaths.Expiry, NearStore(ExpiryActor.Props(_settings, _engine)));
         var replica = Start(NodePaths.Replica, StorageReplica.Props(
             _self.Id, _engine, readers, scanner, _settings.Limits.BatchBytes, _settings.Request.Timeout,
@@ -258,7 +258,7 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
         Start(NodePaths.StopLeases, NearStore(
             StopLeaseActor.Props(_engine, Context.System.Scheduler.Now.ToUnixTimeMilliseconds(), NowMs)));
         var snapshots = Start(NodePaths.Snapshots, NearStore(
-            SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _losses, _pace, _settings.Limits.BatchBytes)));
+            SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _losses, holds, _pace, _settings.Limits.BatchBytes)));
         var feeds = Start(NodePaths.Feeds, NearStore(FeedActor.Props(_settings, _engine, replica)));
         var feedKeeper = Start(
             NodePaths.FeedKeeper, NearStore(FeedKeeper.Props(_settings, _engine, _pace, [scanner, reaper, feeds])));

@@ -28,6 +28,7 @@ internal sealed class ReplicaReader : UntypedActor
     private readonly NodeId _self;
     private readonly IStorageEngine _engine;
     private readonly HintsUnderWay _hintsUnderWay;
+    private readonly ReapingHolds? _holds;
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private readonly BackgroundFailures _failures = new(Context.GetLogger());
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -39,12 +40,14 @@ internal sealed class ReplicaReader : UntypedActor
     private long _reapableUpTo;
     private VouchBasis _basis;
 
-    public ReplicaReader(NodeId self, IStorageEngine engine, HintsUnderWay hintsUnderWay, int answerBytes, bool isWitness)
+    public ReplicaReader(
+        NodeId self, IStorageEngine engine, HintsUnderWay hintsUnderWay, int answerBytes, bool isWitness, ReapingHolds? holds)
     {
         _reapableUpTo = _fence.Stamp is null ? long.MaxValue : 0;
         _self = self;
         _engine = engine;
         _hintsUnderWay = hintsUnderWay;
+        _holds = holds;
         _retention = new FeedRetention(engine);
         _reads = new RecordReads(self, engine, answerBytes, isWitness);
         _pages = new PageReader(engine, _clock, mayWait: true);
@@ -52,10 +55,11 @@ internal sealed class ReplicaReader : UntypedActor
 
     /// <param name="answerBytes">See <see cref="StorageReplica.Props"/>.</param>
     /// <param name="isWitness">False for the scanner: anti-entropy reads even an incomplete store through it.</param>
+    /// <param name="holds">For the scanner, which answers the reaper.</param>
     public static Props Props(
         NodeId self, IStorageEngine engine, HintsUnderWay hintsUnderWay, int answerBytes = RecordReads.UsualBytes,
-        bool isWitness = true) =>
-        Akka.Actor.Props.Create(() => new ReplicaReader(self, engine, hintsUnderWay, answerBytes, isWitness));
+        bool isWitness = true, ReapingHolds? holds = null) =>
+        Akka.Actor.Props.Create(() => new ReplicaReader(self, engine, hintsUnderWay, answerBytes, isWitness, holds));
 
     protected override void OnReceive(object message)
     {
@@ -143,6 +147,7 @@ internal sealed class ReplicaReader : UntypedActor
             new("the record is unreadable", (_, digest) => digest is null),
             new("a failed commit may hold a hint", (_, _) => hasFailed),
             new("the reaper relies on outdated vouches", (_, _) => asked.Basis is { } basis && !_basis.Supports(basis)),
+            new("a backup awaits its snapshot", (_, _) => _holds?.IsAny == true),
             new("a hint is pending", (key, _) => inFlight.Contains(key) || owners.Any(owner => HasHint(key, owner))),
             new("a feed retains the tombstone", (key, digest) => digest != 0 && _retention.Retains(key)),
             new("the tombstone awaits roll calls", (key, digest) => digest != 0 && AwaitsRollCalls(key)),

@@ -42,6 +42,9 @@ internal sealed record PartContent(string Hash, long Records, long Bytes);
 /// <summary>The value of a <see cref="RegisterOption"/>.</summary>
 internal sealed record SavedOption(string Bucket, string Name, long Value);
 
+/// <summary>In the cluster's time. A backup has each write that was acknowledged before it began, and none from after its end.</summary>
+internal sealed record BackupSpan(DateTimeOffset Began, DateTimeOffset Ended);
+
 /// <summary>A declared index.</summary>
 internal sealed record SavedIndex(string Bucket, string Name, string Declaration);
 
@@ -148,6 +151,14 @@ public sealed record Manifest(
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<string>? OtherIndexSites { get; init; }
+
+    /// <summary>Absent below feature level 0.16.0, and in a salvage.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal BackupSpan? Span { get; init; }
+
+    /// <summary>The backup has every write that was acknowledged before this time.</summary>
+    internal DateTimeOffset Began => Span?.Began ?? Taken;
 
     internal ClusterIdentity Owner => new(Cluster, Founding);
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -15,13 +16,14 @@ internal sealed class ClusterStores : IDisposable
     private readonly Task<NodeId[]> _down;
     private readonly NodeQuestions _nodes;
     private readonly TimeSpan _restartsCountFrom;
-    // Nodes remove a snapshot that nobody asks for in ten minutes, and one node may be read for longer than that.
-    private static readonly TimeSpan KeepEvery = TimeSpan.FromMinutes(1);
+    // Nodes end a hold after a minute and an idle snapshot after ten, and a backup may need either for longer.
+    private static readonly TimeSpan KeepEvery = TimeSpan.FromSeconds(15);
     private readonly ConcurrentDictionary<NodeId, string> _lost = [];
 
     // Assumed from the contact's state until a node gives its own account.
     private readonly ConcurrentDictionary<NodeId, ReplicaCoverage> _replicas = [];
     private readonly CancellationTokenSource _ended = new();
+    private volatile bool _holdsReaping;
 
     public ClusterStores(NodeQuestions nodes, ClusterDirectory cluster, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -58,6 +60,26 @@ internal sealed class ClusterStores : IDisposable
         var lost = _stores.Where(store => _lost.GetValueOrDefault(store.Node) is not (null or NodeLostException.WrongDigest));
         var statuses = await Task.WhenAll(lost.Select(store => store.TryStatusAsync()));
         return statuses.Any(status => status is { RingEpoch: > 0 } && _nodes.Now - status.Uptime >= _restartsCountFrom);
+    }
+
+    /// <summary>Call before the hints are read. Each node then keeps all tombstones until it has taken its snapshot.</summary>
+    /// <returns>The cluster's time at each node. None: the cluster has nodes of 0.15.0, which go on reaping.</returns>
+    public async Task<DateTimeOffset[]> HoldReapingAsync()
+    {
+        _holdsReaping = Cluster.State.Level >= FeatureLevel.V0160;
+        var held = _holdsReaping ? await AskAllAsync(store => store.HoldReapingAsync(isRenewal: false)) : [];
+        return [.. held.Select(node => DateTimeOffset.FromUnixTimeMilliseconds(node.ClusterMs))];
+    }
+
+    /// <summary>A node whose hold has lapsed is lost.</summary>
+    public async Task TakeSnapshotsAsync()
+    {
+        await AskAllAsync(async store =>
+        {
+            if (_holdsReaping) await store.HoldReapingAsync(isRenewal: true);
+            return await store.TakeSnapshotAsync(Ring.PartitionCount);
+        });
+        _holdsReaping = false;
     }
 
     /// <summary>Waits for a store's snapshot, and enters the node's account of it into <see cref="Coverage"/>.</summary>
@@ -109,7 +131,11 @@ internal sealed class ClusterStores : IDisposable
         while (true)
         {
             await nodes.Pause(KeepEvery, ended);
-            foreach (var store in _stores) store.KeepSnapshot();
+            foreach (var store in _stores)
+            {
+                store.KeepSnapshot();
+                if (_holdsReaping && !IsLost(store.Node)) store.KeepHold();
+            }
         }
     }
 

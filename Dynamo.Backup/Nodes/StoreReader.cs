@@ -29,6 +29,13 @@ internal sealed class StoreReader(NodeQuestions nodes, Member node, ulong backup
             foreach (var item in page.Items()) yield return item;
     }
 
+    /// <inheritdoc cref="HoldReaping"/>
+    public Task<ReapingHeld> HoldReapingAsync(bool isRenewal) =>
+        AskAsync<ReapingHeld>(NodePaths.Snapshots, new HoldReaping(backup, isRenewal));
+
+    /// <summary>Shows the node that its hold is still needed.</summary>
+    public void KeepHold() => nodes.Tell(node, NodePaths.Snapshots, new HoldReaping(backup, IsRenewal: true));
+
     /// <summary>Fixes what the store holds now.</summary>
     public Task<SnapshotState> TakeSnapshotAsync(int partitions) =>
         AskAsync<SnapshotState>(NodePaths.Snapshots, new TakeSnapshot(backup, partitions));

@@ -69,6 +69,12 @@ internal static class BackupCodec
 
     public static RecordsPage ReadPage(ref ByteReader from) => new(new BackupPage(from.Bytes(), from.Int(), from.Bool() ? ReadPlace(ref from) : null));
 
+    public static void Write(ByteWriter to, HoldReaping m)
+    {
+        to.Fixed64(m.Id);
+        to.Bool(m.IsRenewal);
+    }
+
     public static void Write(ByteWriter to, DropSnapshot m) => to.Fixed64(m.Id);
 
     public static DropSnapshot ReadDrop(ref ByteReader from) => new(from.Fixed64());

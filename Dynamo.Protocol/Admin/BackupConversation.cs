@@ -13,6 +13,16 @@ namespace Dynamo.Protocol;
 /// <param name="Partitions">The snapshot is read in this many equal parts of the key space.</param>
 internal sealed record TakeSnapshot(ulong Id, int Partitions) : IWireMessage;
 
+/// <summary>
+/// Makes a node veto all reaping until it takes the snapshot with this id, for a minute at most. Answered by
+/// <see cref="ReapingHeld"/>, or <see cref="AdminRefused"/>. Nodes of 0.15.0 do not know it.
+/// </summary>
+/// <param name="IsRenewal">Extends a hold, and is refused if that has lapsed.</param>
+internal sealed record HoldReaping(ulong Id, bool IsRenewal) : IWireMessage;
+
+/// <param name="ClusterMs">The cluster's time, as the node knows it.</param>
+internal sealed record ReapingHeld(long ClusterMs) : IWireMessage;
+
 /// <summary>Asks how far a snapshot is; answered as <see cref="TakeSnapshot"/> is.</summary>
 internal sealed record SnapshotQuery(ulong Id) : IWireMessage;
 

@@ -124,6 +124,8 @@ internal static class CodecRegistry
         Form.Of<SetAsideQuery>("A44.1", SetAsideCodec.Write, (ref from) => new(from.Text(), from.MaybeKey())),
         Form.Of<SetAsideCounts>("A45.1", SetAsideCodec.Write, SetAsideCodec.ReadCounts),
         Form.Of<TakeSnapshot>("B13.1", BackupCodec.Write, BackupCodec.ReadTake),
+        Form.Of<HoldReaping>("B14.1", BackupCodec.Write, (ref from) => new(from.Fixed64(), from.Bool())),
+        Form.Of<ReapingHeld>("B15.1", (to, m) => to.Fixed64((ulong)m.ClusterMs), (ref from) => new((long)from.Fixed64())),
         Form.Of<SnapshotQuery>("B2.1", BackupCodec.Write, BackupCodec.ReadQuery),
         Form.Of<SnapshotState>("B3.1", BackupCodec.Write, BackupCodec.ReadState),
         Form.Of<SnapshotRecordsRequest>("B4.1", BackupCodec.Write, BackupCodec.ReadRecordsRequest),

@@ -241,6 +241,8 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         bucket sizes          | A17.1 | 01016202ac02
         hints request         | A12.1 |
         drain state           | A11.1 | 0102ac02
+        hold reaping | B14.1 | 070000000000000001
+        reaping held | B15.1 | 0500000000000000
         snapshot query | B2.1 | ffffffffffffffff
         snapshot under way | B3.1 | 0807060504030201000000000000e03f0000
         snapshot | B3.1 | 0807060504030201000000000000f03f0200043030666601ac02ff1f026666ffffffffffffffff7f0102

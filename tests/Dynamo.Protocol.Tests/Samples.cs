@@ -330,6 +330,8 @@ internal static class Samples
         ["bucket sizes"] = new BucketSizesPage([new("b", 2, 300)]),
         ["hints request"] = HintsRequest.Instance,
         ["hints"] = new HintsHeld([new HintsFor(N2, 300)]),
+        ["hold reaping"] = new HoldReaping(7, IsRenewal: true),
+        ["reaping held"] = new ReapingHeld(5),
         ["snapshot query"] = new SnapshotQuery(ulong.MaxValue),
         ["snapshot under way"] = new SnapshotState(new StoreId(Store), 0.5, [], 0),
         ["snapshot"] = new SnapshotState(new StoreId(Store), 1, [new PartDigest(0, "00ff", 1, 300), new PartDigest(4095, "ff", long.MaxValue, 1)], 2),

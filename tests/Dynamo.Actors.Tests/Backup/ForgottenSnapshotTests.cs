@@ -16,7 +16,7 @@ public sealed class ForgottenSnapshotTests() : Akka.TestKit.Xunit2.TestKit("akka
     {
         using var engine = new MemoryEngine(new StoreId(1));
         var snapshots = Sys.ActorOf(SnapshotActor.Props(
-            Given.N1, Given.Bucket(3, 2, 2), engine, new(Given.N1, engine, Log), Given.Pace(), pageBytes: 1000));
+            Given.N1, Given.Bucket(3, 2, 2), engine, new(Given.N1, engine, Log), new(), Given.Pace(), pageBytes: 1000));
         snapshots.Tell(new TakeSnapshot(7, 4), TestActor);
         ExpectMsg<SnapshotState>(Given.Long);
         for (var i = 0; i < 2; i++)

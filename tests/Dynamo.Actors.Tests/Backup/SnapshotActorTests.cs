@@ -22,7 +22,7 @@ public sealed class SnapshotActorTests : Akka.TestKit.Xunit2.TestKit
 
     public SnapshotActorTests()
         : base(SkippingClock.Patient.WithFallback(Given.Remoting), NodePaths.SystemName) => _snapshots = Sys.ActorOf(
-            SnapshotActor.Props(Given.N1, Given.Bucket(3, 2, 2), _engine, new(Given.N1, _engine, Log), _pace, pageBytes: 1000));
+            SnapshotActor.Props(Given.N1, Given.Bucket(3, 2, 2), _engine, new(Given.N1, _engine, Log), new(), _pace, pageBytes: 1000));
 
     [Theory]
     [InlineData(1)]

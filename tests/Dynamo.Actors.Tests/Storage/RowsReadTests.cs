@@ -174,7 +174,7 @@ public sealed class RowsReadTests : Akka.TestKit.Xunit2.TestKit
 
     private IActorRef StartSnapshots() =>
         Sys.ActorOf(SnapshotActor.Props(
-            Given.N1, Given.Bucket(3, 2, 2), _store, new(Given.N1, _store, Log), Given.Pace(), pageBytes: 64 << 10));
+            Given.N1, Given.Bucket(3, 2, 2), _store, new(Given.N1, _store, Log), new(), Given.Pace(), pageBytes: 64 << 10));
 
     private PartDigest[] Parts(IActorRef snapshots)
     {
