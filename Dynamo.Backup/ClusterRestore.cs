@@ -119,7 +119,7 @@ public sealed class ClusterRestore(
 
     private async Task<RestoreReport> RunAsync(string name, RestoreOptions options, CommandSteps steps, AuditedCommand audit)
     {
-        await using var use = await MarkAsync();
+        await using var use = await TargetUse.TryBeginReadingAsync(target, cancellation, progress);
         var backup = await new BackupCatalog(target).ReadAsync(name, cancellation);
         var cluster = await CheckClusterAsync(options);
         using var spool = options.Bucket is not null || backup.Parts.Any(part => part.Result is not null) ? new RecordSpool() : null;
@@ -130,7 +130,8 @@ public sealed class ClusterRestore(
 
         // The cluster is inspected after the survey, which may take long.
         string[] destinations = [.. survey.Buckets.Select(bucket => options.Into ?? bucket)];
-        await CheckDatacenterAsync(destinations);
+        var sites = new LinkedSites(admin, contact, timeout, cancellation);
+        await sites.CheckDatacenterAsync(destinations);
         var contents = await ClusterContents.ReadAsync(admin, contact, cluster.Defaults.Quorum.W, timeout, cancellation);
         cluster = await DirectoryAsync();
         var plan = BucketPlan.Of(backup, survey.Buckets, cluster, contents.Buckets, options);
@@ -175,7 +176,7 @@ public sealed class ClusterRestore(
             plan = await SetOptionalAsync(plan, SetAsync, protects: false);
             await RestoreAsync(name, records, restorer, tracker);
         });
-        if (!options.IsDryRun) await HoldRecoveryPointsAsync(resume);
+        if (!options.IsDryRun) await sites.HoldRecoveryPointsAsync(resume);
         // Any earlier, protection would keep an interrupted restore from resuming.
         plan = await SetOptionalAsync(plan, SetAsync, protects: true);
         return new RestoreReport(name, backup, restorer.Outcomes.Values.Sum(), writer.Behind)
@@ -215,19 +216,6 @@ public sealed class ClusterRestore(
         return plan;
     }
 
-    // A target that can only be read can be restored from.
-    private async Task<TargetUse?> MarkAsync()
-    {
-        try
-        {
-            return await TargetUse.BeginAsync(target, cancellation, progress);
-        }
-        catch (BackupException)
-        {
-            return null;
-        }
-    }
-
     private async Task<ClusterDirectory> CheckClusterAsync(RestoreOptions options)
     {
         var cluster = await DirectoryAsync();
@@ -246,30 +234,6 @@ public sealed class ClusterRestore(
         (await ClusterContents.ReadAsync(admin, contact, cluster.Defaults.Quorum.W, timeout, cancellation))
             .Buckets is { Count: > 0 } used
         && used.All(bucket => IndexBucket.Is(bucket, cluster.State, cluster.ClusterName));
-
-    private async Task CheckDatacenterAsync(IEnumerable<string> buckets)
-    {
-        var here = await admin.DatacenterAsync(contact, timeout, cancellation);
-        foreach (var bucket in buckets.Order(StringComparer.Ordinal))
-        {
-            if (here.Buckets.GetValueOrDefault(bucket) is not { } sites || sites.Contains(here.Name)) continue;
-            throw new BackupException($"nothing was restored: bucket {bucket} stays in {string.Join(", ", sites)}, and this is "
-                + $"{here.Name}. Restore there, or choose another bucket with --bucket");
-        }
-        // Keys that have not arrived yet would look deleted.
-        if (here.IsSeeding || buckets.Any(here.Site.RefusesReadsOf))
-            throw new BackupException($"nothing was restored: {here.Site.WhySeeding ?? $"{here.Name} is still being seeded"}");
-    }
-
-    // Restored records are in no journal, so only a comparison brings them to linked data centres.
-    private async Task HoldRecoveryPointsAsync(string resume)
-    {
-        var cluster = await DirectoryAsync();
-        foreach (var node in Contacts.InOrder(cluster).Prepend(contact).Distinct())
-            if (await admin.TryDemandProofAsync(node, peer: "", cancellation)) return;
-        throw new BackupException(
-            $"the keys are restored, but no node has confirmed that linked data centres will get them. {resume}");
-    }
 
     private async Task<BackupSurvey> SurveyAsync(
         string name, Manifest backup, RestoreOptions options, RequestLimits limits, RecordSpool? spool,

@@ -39,6 +39,9 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
     /// </summary>
     public bool AcceptsShrinkage { get; init; }
 
+    /// <summary>Also keeps the backups that are needed to go back this far from the newest complete one.</summary>
+    internal TimeSpan KeepsFor { get; init; }
+
     /// <summary>Removes only the parts of the backups that it removes.</summary>
     internal bool SparesOrphans { get; init; }
 
@@ -72,6 +75,7 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
         var named = prunable.Where(b => b.Backup.Cluster == cluster).ToArray();
         var owner = Owner ?? named.OrderBy(b => b.Name == spared).Select(b => b.Backup.Owner).LastOrDefault();
         var own = named.Where(b => b.Backup.Owner == owner);
+        keep = Math.Max(keep, CountToReach(own.Select(b => b.Backup), KeepsFor));
         Shrinkage[] shrinkages = AcceptsShrinkage ? [] : [.. Shrinkage.Recent(own, TimeProvider.System.GetUtcNow())];
         var old = Surplus(named, owner, keep, shrinkages).Where(name => name != spared).ToArray();
         var needed = all.Where(b => !old.Contains(b.Name)).SelectMany(b => b.Backup.Parts).Select(p => p.Hash).ToHashSet();
@@ -93,6 +97,13 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
             Orphans = unneeded.Length - parts.Length,
             Unowned = [.. named.Where(b => b.Backup.Owner != owner).Select(b => b.Name)],
         };
+    }
+
+    // The age counts from the newest backup, so that none ages out while backups fail.
+    private static int CountToReach(IEnumerable<Manifest> backups, TimeSpan age)
+    {
+        DateTimeOffset[] times = [.. backups.Where(backup => !backup.MayLackWrites).Select(backup => backup.Began).OrderDescending()];
+        return 1 + times.Count(time => times[0] - time < age);
     }
 
     private static async Task<T> BeforeRemovalAsync<T>(Task<T> step)

@@ -13,6 +13,9 @@ internal sealed class PrunedBackup(IBackupTarget target, ClusterIdentity owner, 
     /// <inheritdoc cref="OldBackups.AcceptsShrinkage"/>
     public bool AcceptsShrinkage { get; init; }
 
+    /// <inheritdoc cref="OldBackups.KeepsFor"/>
+    public TimeSpan KeepsFor { get; init; }
+
     /// <summary>Makes room and runs the backup. The target has as many complete backups as are to be kept throughout.</summary>
     public async Task<T> RunAsync<T>(Func<Task<T>> backUp)
     {
@@ -34,7 +37,7 @@ internal sealed class PrunedBackup(IBackupTarget target, ClusterIdentity owner, 
     /// <inheritdoc cref="OldBackups.RemoveAsync(string, int)" path="/exception"/>
     public async Task<(Removal Removed, bool IsInUse)> PruneAsync(string made)
     {
-        var pruning = new OldBackups(target, cancellation) { AcceptsShrinkage = AcceptsShrinkage };
+        var pruning = new OldBackups(target, cancellation) { AcceptsShrinkage = AcceptsShrinkage, KeepsFor = KeepsFor };
         var removal = Add(await pruning.RemoveAsync(owner.Name, keep, made));
         return (_removed, removal is null);
     }
@@ -62,6 +65,7 @@ internal sealed class PrunedBackup(IBackupTarget target, ClusterIdentity owner, 
                 SparesOrphans = sparesOrphans,
                 Owner = owner,
                 AcceptsShrinkage = AcceptsShrinkage,
+                KeepsFor = KeepsFor,
             };
             return Add(await pruning.RemoveAsync(owner.Name, keep));
         }

@@ -48,6 +48,20 @@ internal sealed class TargetUse : IAsyncDisposable
         }
     }
 
+    /// <returns>Null: the target can only be read, which is enough to restore from it.</returns>
+    public static async Task<TargetUse?> TryBeginReadingAsync(
+        IBackupTarget target, CancellationToken cancellation, IProgress<BackupProgress>? progress)
+    {
+        try
+        {
+            return await BeginAsync(target, cancellation, progress);
+        }
+        catch (BackupException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>For the removal of old backups; null: the target is in use.</summary>
     public static async Task<TargetUse?> TryBeginRemovalAsync(IBackupTarget target, CancellationToken cancellation)
     {

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Dynamo.Backup.Format;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Syntax;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -13,6 +15,17 @@ namespace Dynamo.Backup.Nodes;
 internal readonly record struct LiveRecord(VersionSet Set, int Responses, int? Needed)
 {
     public bool HasQuorum => Responses >= Needed;
+
+    /// <exception cref="BackupException">It has none.</exception>
+    public void RequireQuorum(StorageKey key, string advice)
+    {
+        if (HasQuorum) return;
+        var reason = Needed is null
+            ? $"a change of N may be in progress, so the replicas cannot tell whether the key {key} has a value"
+            : $"only {Responses} of the {Plural.Of(Needed.Value, "replica", "replicas")} needed "
+                + $"could tell whether the key {key} has a value";
+        throw new BackupException($"{reason}: see 'dynamo admin status', then {advice}");
+    }
 }
 
 /// <summary>Reads version sets from all owners. A get would hide their tombstones and timestamps.</summary>
@@ -20,6 +33,9 @@ internal readonly record struct LiveRecord(VersionSet Set, int Responses, int? N
 internal sealed class LiveRecords(
     NodeQuestions nodes, IEnumerable<NodeId> down, TimeSpan timeout, CancellationToken cancellation)
 {
+    /// <summary>Bounds memory: the live values may be much larger than the saved ones.</summary>
+    public const int KeysPerRead = 256;
+
     private readonly ConcurrentDictionary<NodeId, bool> _down = new(down.Select(n => KeyValuePair.Create(n, true)));
 
     public async Task<LiveRecord[]> ReadAsync(ClusterDirectory cluster, StorageKey[] keys, bool needsQuorum)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
@@ -18,6 +19,9 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
     private readonly KeyPrefix _selected =
         new(options.Bucket is { } bucket ? StorageKey.EncodedStart(bucket, options.Prefix.Span) : []);
 
+    /// <summary>Further buckets, whose records are read too.</summary>
+    public IReadOnlySet<string> AlsoBuckets { get; init; } = ImmutableHashSet<string>.Empty;
+
     /// <param name="progress">Receives the bytes read so far.</param>
     /// <exception cref="MalformedBytesException">A part is missing or damaged.</exception>
     public async IAsyncEnumerable<BackupItem> ReadAsync(
@@ -33,7 +37,7 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
                 while (waiting.TryPeek(out var next) && HasRoom(open, next))
                     open.Enqueue([.. waiting.Dequeue().Select(chain => new ChainReader(target, chain, cancellation))]);
                 // Hints and records are merged first, or a tombstone could be restored and reaped before its value arrives.
-                var copies = open.Peek().Select(reader => reader.RecordsAsync().Where(record => _selected.Matches(record.Key))
+                var copies = open.Peek().Select(reader => reader.RecordsAsync().Where(record => IsSelected(record.Key))
                     .SelectMany(record => ItemsOf(record, reader.Chain))).ToArray();
                 await foreach (var item in ReplicaMerge.Of(copies, ModeOf).WithCancellation(cancellation)) yield return item;
                 foreach (var reader in open.Dequeue())
@@ -48,6 +52,8 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
             foreach (var reader in open.SelectMany(readers => readers)) await reader.DisposeAsync();
         }
     }
+
+    private bool IsSelected(StorageKey key) => _selected.Matches(key) || (AlsoBuckets.Count > 0 && AlsoBuckets.Contains(key.Bucket));
 
     private static bool HasRoom(Queue<ChainReader[]> open, PartChain[] next) => open.Count == 0 || (open.Count < MaxOpenPartitions
         && open.SelectMany(readers => readers).Select(reader => reader.Chain).Concat(next).Sum(c => c.Content.Bytes) <= MaxOpenBytes);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Dynamo.Backup.Format;
 using Dynamo.Client;
 using Dynamo.Client.Syntax;
@@ -6,13 +7,52 @@ using NamedBackup = (string Name, Dynamo.Backup.Format.Manifest Backup);
 
 namespace Dynamo.Backup.Restore;
 
-/// <summary>Chooses the backup for a restore that names none.</summary>
+/// <summary>Chooses the backup for a restore or an undo that names none.</summary>
 internal static class DefaultBackup
 {
     /// <param name="all">Oldest first.</param>
     /// <param name="cluster">The name of the cluster that is restored.</param>
     /// <exception cref="BackupException">There is none, all have failed, or those of several clusters could be meant.</exception>
     public static string Choose(IReadOnlyList<NamedBackup> all, string cluster)
+    {
+        var candidates = CandidatesOf(all, cluster);
+        return candidates.Where(b => !b.Backup.IsInDoubt).Select(b => b.Name).LastOrDefault() ?? throw new BackupException(
+            $"every backup of the cluster {candidates[^1].Backup.Cluster} has failed, and may lack writes: to use the newest, "
+            + $"pass --backup {candidates[^1].Name}");
+    }
+
+    /// <summary>The newest complete backup that has no write from after a time.</summary>
+    /// <inheritdoc cref="Choose" path="/*[not(self::summary)]"/>
+    public static string EndedBy(DateTimeOffset time, IReadOnlyList<NamedBackup> all, string cluster)
+    {
+        var timed = TimedOf(all, cluster);
+        return timed.LastOrDefault(b => b.Backup.Span!.Ended <= time).Name ?? throw new BackupException(
+            $"no complete backup has ended by {TextOf(time)}: the first is {timed[0].Name}, "
+            + $"which ended at {TextOf(timed[0].Backup.Span!.Ended)}. Older ones are chosen by their names");
+    }
+
+    /// <summary>The oldest complete backup that has every write from before a time.</summary>
+    /// <inheritdoc cref="Choose" path="/*[not(self::summary)]"/>
+    public static string BegunFrom(DateTimeOffset time, IReadOnlyList<NamedBackup> all, string cluster)
+    {
+        var timed = TimedOf(all, cluster);
+        return timed.FirstOrDefault(b => b.Backup.Began >= time).Name ?? throw new BackupException(
+            $"no complete backup has begun since {TextOf(time)}: the last is {timed[^1].Name}, "
+            + $"which began at {TextOf(timed[^1].Backup.Began)}. Make a backup now");
+    }
+
+    public static string TextOf(DateTimeOffset time) =>
+        time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFF'Z'", CultureInfo.InvariantCulture);
+
+    private static NamedBackup[] TimedOf(IReadOnlyList<NamedBackup> all, string cluster)
+    {
+        NamedBackup[] timed =
+            [.. CandidatesOf(all, cluster).Where(b => b.Backup is { MayLackWrites: false, Span: not null }).OrderBy(b => b.Backup.Began)];
+        return timed is not [] ? timed : throw new BackupException(
+            "no complete backup in the target records when it ended, so choose one by its name: see 'dynamo admin backup --list'");
+    }
+
+    private static NamedBackup[] CandidatesOf(IReadOnlyList<NamedBackup> all, string cluster)
     {
         NamedBackup[] candidates = [.. all.Where(b => !b.Backup.IsSalvage)];
         if (candidates.Any(b => b.Backup.Cluster == cluster)) candidates = [.. candidates.Where(b => b.Backup.Cluster == cluster)];
@@ -25,11 +65,8 @@ internal static class DefaultBackup
             var choices = owners.Select(own => own.LastOrDefault(b => !b.Backup.IsInDoubt, own.Last()))
                 .Select(b => $"{b.Name} of {b.Backup.Owner} with {Plural.Records(b.Backup.Records)}");
             throw new BackupException(
-                $"the target has backups of several clusters, so pass --backup. The newest are {string.Join("; ", choices)}");
+                $"the target has backups of several clusters, so choose one by its name, as with --backup. The newest are {string.Join("; ", choices)}");
         }
-        if (owners is [var only]) candidates = [.. only];
-        return candidates.Where(b => !b.Backup.IsInDoubt).Select(b => b.Name).LastOrDefault() ?? throw new BackupException(
-            $"every backup of the cluster {candidates[^1].Backup.Cluster} has failed, and may lack writes: to use the newest, "
-            + $"pass --backup {candidates[^1].Name}");
+        return owners is [var only] ? [.. only] : candidates;
     }
 }

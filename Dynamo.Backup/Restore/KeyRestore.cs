@@ -37,22 +37,30 @@ internal readonly record struct KeyRestore(RestoreOutcome Outcome, VersionSet? W
         var current = live.Siblings.Where(s => !s.IsTombstone).ToArray();
         // Rewriting the live set completes an interrupted restore that reached too few replicas.
         if (Includes(current, values)) return new(RestoreOutcome.Present, live);
-        // A large set is written in slices, of which an interrupted restore may have left only some.
-        var isUnfinished = live.Siblings.All(s => s.Dot.Tenure.Store == Store) && Includes(values, current);
-        if (current.Length > 0 && !isUnfinished) return new(RestoreOutcome.LostToValue, null);
+        if (current.Length > 0 && !IsUnfinished(live, values)) return new(RestoreOutcome.LostToValue, null);
+        return new(RestoreOutcome.Restored, Replacing(live, saved, values, run));
+    }
 
+    /// <summary>A large set is written in slices, of which an interrupted run may have left only some.</summary>
+    public static bool IsUnfinished(VersionSet live, Sibling[] values) =>
+        live.Siblings.All(s => s.Dot.Tenure.Store == Store) && Includes(values, [.. live.Siblings.Where(s => !s.IsTombstone)]);
+
+    /// <summary>A set with copies of saved siblings. It replaces only the writes that were read, and is stamped just after them.</summary>
+    /// <inheritdoc cref="Undelete" path="/param"/>
+    public static VersionSet Replacing(VersionSet live, VersionSet saved, Sibling[] siblings, long run)
+    {
         var tenure = new Tenure(Store, run);
         var minStampMs = live.Siblings.Select(s => s.TimestampMs + 1).DefaultIfEmpty().Max();
-        var copies = values.Select((value, i) =>
-            value with { Dot = new Dot(tenure, i + 1), TimestampMs = Math.Max(value.TimestampMs, minStampMs) });
-        var clock = live.Clock.Join(saved.Clock).Join(CausalContext.Of([new Dot(tenure, values.Length)], []));
-        return new(RestoreOutcome.Restored, new VersionSet(clock, [.. copies]) { Updates = saved.Updates });
+        var copies = siblings.Select((sibling, i) =>
+            sibling with { Dot = new Dot(tenure, i + 1), TimestampMs = Math.Max(sibling.TimestampMs, minStampMs) });
+        var clock = live.Clock.Join(saved.Clock).Join(CausalContext.Of([new Dot(tenure, siblings.Length)], []));
+        return new VersionSet(clock, [.. copies]) { Updates = saved.Updates };
     }
+
+    public static Sibling[] Values(VersionSet set, long nowMs) => [.. set.Siblings.Where(s => s.IsLive(nowMs))];
 
     private static RestoreOutcome WhyGone(VersionSet saved) =>
         saved.IsDeleted ? RestoreOutcome.Tombstone : RestoreOutcome.Expired;
-
-    private static Sibling[] Values(VersionSet set, long nowMs) => [.. set.Siblings.Where(s => s.IsLive(nowMs))];
 
     // Compares writes and not dots, because an undeleted value has a new dot.
     private static bool Includes(Sibling[] all, Sibling[] some) => some.All(wanted =>

@@ -19,8 +19,6 @@ internal sealed class RecordRestorer(
     RestoreOptions options, BackupSurvey survey, IReadOnlyList<string> linearizable, LiveRecords? reader,
     ReplicaWriter writer, RoundWriter rounds, long run)
 {
-    // Bounds memory: the live values may be much larger than the saved ones.
-    private const int KeysPerRead = 256;
     private readonly long[] _counts = new long[Enum.GetValues<RestoreOutcome>().Length];
     private readonly HashSet<string> _linearizable = [.. linearizable];
 
@@ -36,7 +34,7 @@ internal sealed class RecordRestorer(
     {
         var writes = new List<BackupItem>(batch.Count);
         var adoptions = new List<(StorageKey Source, RegisterRestore Decision)>();
-        foreach (var chunk in batch.Chunk(KeysPerRead))
+        foreach (var chunk in batch.Chunk(LiveRecords.KeysPerRead))
         {
             StorageKey[] keys = [.. chunk.Select(saved => options.Destination(saved.Key))];
             var live = reader is null ? null : await reader.ReadAsync(cluster, keys, options.Bucket is not null);
@@ -83,14 +81,7 @@ internal sealed class RecordRestorer(
             var merge = KeyRestore.Merge(saved.Set, live.Set, cluster.State.ModeOf(key, cluster.Defaults), nowMs);
             return live.HasQuorum || saved.Set.IsGone(nowMs) ? merge : merge with { Outcome = RestoreOutcome.Unverified };
         }
-        if (!live.HasQuorum)
-        {
-            var reason = live.Needed is null
-                ? $"a change of N may be in progress, so the replicas cannot tell whether the key {key} has a value"
-                : $"only {live.Responses} of the {Plural.Of(live.Needed.Value, "replica", "replicas")} needed "
-                    + $"could tell whether the key {key} has a value";
-            throw new BackupException($"{reason}: see 'dynamo admin status', then run the restore again");
-        }
+        live.RequireQuorum(key, "run the restore again");
         // The saved clock is the history of the source key, and says nothing about a key of another bucket.
         var set = key == saved.Key ? saved.Set
             : new VersionSet(CausalContext.Empty, saved.Set.Siblings) { Updates = saved.Set.Updates };

@@ -53,7 +53,7 @@ internal static class ReferencePage
         ("Buckets", "bucket buckets drop-bucket index drop-index"),
         ("Members", "init join leave replace force-remove split plan commit clear"),
         ("Maintenance", "can-stop drain compact rate"),
-        ("Recovery", "backup restore salvage old-records accept-losses"),
+        ("Recovery", "backup restore undo salvage old-records accept-losses"),
         ("Links", "link sync unlink force-unlink"),
         ("Access", "grant revoke grants"),
     ];

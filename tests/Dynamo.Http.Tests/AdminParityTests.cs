@@ -31,6 +31,7 @@ public sealed class AdminParityTests(HttpNode node) : IClassFixture<HttpNode>
         ("drain", "DrainAsync", "POST /admin/drain"),
         ("backup", InBackupPackage, NeedsFiles),
         ("restore", InBackupPackage, NeedsFiles),
+        ("undo", "none: it needs a person to read its forecast", NeedsFiles),
         ("salvage", "none: it reads a stopped node's directory", NeedsFiles),
         ("index", "DeclareIndexAsync", "PUT /admin/buckets/{bucket}/indexes/{index}"),
         ("drop-index", "DropIndexAsync", "DELETE /admin/buckets/{bucket}/indexes/{index}"),

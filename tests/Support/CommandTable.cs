@@ -69,6 +69,7 @@ internal static class CommandTable
         new("admin old-records n3 --discard", Fails, DoneOrFails),
         new("admin backup later", Done, DoneOrFails, ("admin backup later --verify", "")),
         new("admin restore {backups} --bucket shop --into copy", Done, DoneOrFails, ("get ada --bucket copy", "Oslo")),
+        new("admin undo {backups} --bucket shop --from 2000-01-01T00:00Z --until 2000-01-02T00:00Z --yes", Fails, Fails),
 
         new("admin bucket logs --warn-siblings 5", NotReached, NotReached),
         new("admin bucket logs --ttl 1h", NotReached, NotReached),

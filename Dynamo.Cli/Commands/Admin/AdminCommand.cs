@@ -11,6 +11,7 @@ internal static class AdminCommand
         PingCommand.Create(), StatusCommand.Create(), RingCommand.Create(), TransfersCommand.Create(), HintsCommand.Create(), VerifyCommand.Create(),
         BucketCommand.Create(), JoinCommand.Create(), LeaveCommand.Create(), ReplaceCommand.Create(), ForceRemoveCommand.Create(), PlanCommand.Create(),
         CommitCommand.Create(), ClearCommand.Create(), DrainCommand.Create(), BackupCommand.Create(), RestoreCommand.Create(),
+        UndoCommand.Create(),
         SalvageCommand.Create(), IndexCommands.Index(), IndexCommands.Drop(),
         StoreCommands.Buckets(), DropBucketCommand.Create(), StoreCommands.Compact(), StoreCommands.Rate(),
         StoreCommands.AcceptLosses(), OldRecordsCommand.Make(), LinkCommands.Link(), LinkCommands.Sync(),

@@ -26,8 +26,12 @@ internal static class BackupCommand
         var list = CommandLine.Flag("--list", "List the backups in the target.");
         var verify = CommandLine.Flag("--verify", "Check a backup's integrity; exits 1 if it is corrupt.");
         var name = Name("With --verify: the backup's name. Default: the newest.");
-        var keep = CommandLine.Number(
-            "--keep", "Keep this many of the newest backups; delete older ones and unreferenced files, before and after the backup.");
+        var keep = new Option<Retention?>("--keep")
+        {
+            Description = "Keep this many of the newest backups, or those needed to go back as far as 36h or 7d. "
+                + "Delete older ones and unreferenced files, before and after the backup.",
+            CustomParser = Retention.Parse,
+        };
         var prune = CommandLine.Flag("--prune", "Only delete unreferenced files, and with --keep older backups. Needs no cluster.");
         var accept = CommandLine.Flag(
             Shrinkage.Flag, "With --keep: do not keep a backup for a week because the next has over a quarter fewer records.");
@@ -35,10 +39,6 @@ internal static class BackupCommand
         {
             Description = "With --prune --keep: whose backups, if the target has those of several clusters.",
         };
-        keep.Validators.Add(result =>
-        {
-            if (result.Tokens is [var word] && !(int.TryParse(word.Value, out var count) && count > 0)) result.AddError($"--keep {word.Value}: expected a positive integer.");
-        });
         var command = new Command("backup", "Backs up the cluster while it serves. Parts already in the target are verified and reused.")
         {
             target, partial, trust, keep, accept, prune, cluster, list, verify, name,
@@ -63,8 +63,8 @@ internal static class BackupCommand
                 return await BackupPruning.RunAsync(call, files, call.Get(keep), call.Get(cluster), call.Get(accept));
             var (contact, info) = await call.FindFormedAsync();
             var owner = ClusterIdentity.Of(info.Name, info.Directory.State);
-            var pruned = call.Get(keep) is { } count
-                ? new PrunedBackup(files, owner, count, call.Cancellation) { AcceptsShrinkage = call.Get(accept) }
+            var pruned = call.Get(keep) is var (count, age)
+                ? new PrunedBackup(files, owner, count, call.Cancellation) { AcceptsShrinkage = call.Get(accept), KeepsFor = age }
                 : null;
             var report = await (pruned?.RunAsync(BackUpAsync) ?? BackUpAsync());
             if (call.IsJson) PrintJson(report);
@@ -134,7 +134,7 @@ internal static class BackupCommand
         }
         var table = Tables.New(("backup", false), ("cluster", false), ("taken", false), ("records", true), ("bytes", true), ("missing nodes", false), ("state", false));
         foreach (var (name, backup) in all)
-            table.Add(name, backup.Cluster, $"{backup.Taken:yyyy-MM-dd HH:mm:ss}Z", $"{backup.Records}", Human.Bytes(backup.Bytes), string.Join(", ", backup.Missing), StateOf(backup));
+            table.Add(name, backup.Cluster, $"{backup.Began:yyyy-MM-dd HH:mm:ss}Z", $"{backup.Records}", Human.Bytes(backup.Bytes), string.Join(", ", backup.Missing), StateOf(backup));
         Tables.Print(table);
         return status;
     }
@@ -193,7 +193,7 @@ internal static class BackupCommand
     {
         json.WriteString("backup", name);
         json.WriteString("cluster", backup.Cluster);
-        json.WriteString("taken", backup.Taken);
+        json.WriteString("taken", backup.Began);
         json.WriteNumber("records", backup.Records);
         json.WriteNumber("bytes", backup.Bytes);
         json.WriteNumber("parts", backup.Parts.Count);

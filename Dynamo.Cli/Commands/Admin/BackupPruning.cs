@@ -11,14 +11,14 @@ internal static class BackupPruning
     /// <param name="keep">Null: no complete backup is removed.</param>
     /// <param name="cluster">Null: the only one in the target.</param>
     public static async Task<int> RunAsync(
-        AdminCall call, IBackupTarget target, int? keep, string? cluster, bool acceptsShrinkage)
+        AdminCall call, IBackupTarget target, Retention? keep, string? cluster, bool acceptsShrinkage)
     {
         // A mistyped path must not pass for a pruned target.
         if (await new BackupCatalog(target).NamesWithDoubtsAsync(call.Cancellation) is []
             && (await target.ListAsync(BackupCatalog.Parts, call.Cancellation)).Count == 0)
             throw new FailedException("there is no backup in the target");
-        var pruning = new OldBackups(target, call.Cancellation) { AcceptsShrinkage = acceptsShrinkage };
-        var removal = await pruning.RemoveAsync(Choose, keep ?? int.MaxValue, spared: null);
+        var pruning = new OldBackups(target, call.Cancellation) { AcceptsShrinkage = acceptsShrinkage, KeepsFor = keep?.Age ?? default };
+        var removal = await pruning.RemoveAsync(Choose, keep?.Count ?? int.MaxValue, spared: null);
         Print(call, removal ?? new([], 0), isInUse: removal is null);
         return removal is null ? ExitCodes.Failed : ExitCodes.Done;
 

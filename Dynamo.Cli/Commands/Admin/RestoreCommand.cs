@@ -22,6 +22,10 @@ internal static class RestoreCommand
         var name = BackupCommand.Name(
             "The backup's name. Default: one of this cluster, or else of any. A backup with records is preferred, "
             + "then one that the cluster owns, then the newest. --dry-run names the choice.");
+        var at = new Option<string?>("--at")
+        {
+            Description = "Take the last complete backup that has ended by this time, such as 2030-01-31T09:30Z.",
+        };
         var merge = CommandLine.Flag("--merge", "Merge into a non-empty cluster. Keys deleted since the backup may reappear.");
         var bucket = new Option<string?>("--bucket") { Description = "Bring back this bucket's deleted keys. Live keys stay." };
         var prefix = new Option<string?>("--prefix") { Description = "With --bucket: only keys that begin with this text." };
@@ -30,7 +34,7 @@ internal static class RestoreCommand
         var confirm = new Confirmation();
         var command = new Command("restore", "Restores a backup into a running cluster of any size.")
         {
-            target, name, merge, bucket, prefix, into, dryRun, confirm.Yes,
+            target, name, at, merge, bucket, prefix, into, dryRun, confirm.Yes,
         };
         return AdminCall.Make(command, async call =>
         {
@@ -43,11 +47,16 @@ internal static class RestoreCommand
             };
             if (options.WhyInvalid() is { } invalid) throw new UsageException(invalid);
             if (call.Get(merge) && options.Bucket is not null) throw new UsageException("--bucket and --merge cannot be combined");
+            if (call.Get(name) is not null && call.Get(at) is not null) throw new UsageException("--backup and --at cannot be combined");
             using var files = BackupTargets.Open(call.Get(target)!);
             var catalog = new BackupCatalog(files);
             var backup = await BackupCommand.FindAsync(call, catalog, call.Get(name));
             var (contact, cluster) = await call.FindFormedAsync();
-            if (call.Get(name) is null) backup = DefaultBackup.Choose(await ReadAllAsync(catalog, call.Cancellation), cluster.Name);
+            if (call.Get(name) is null)
+            {
+                var choice = await BackupChoice.ReadAsync(catalog, cluster.Name, call.Cancellation);
+                backup = call.Get(at) is { } time ? choice.RoundedDown(at.Name, time) : choice.Newest;
+            }
             options = options with
             {
                 Approve = adopted => confirm.Require(
@@ -62,38 +71,24 @@ internal static class RestoreCommand
             }
             foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
             if (call.IsJson) PrintJson(report, options.IsDryRun);
-            else Print(report, options.IsDryRun);
+            else Print(report, options.IsDryRun, saysTime: call.Get(at) is not null);
             ClusterRestore.RequireNoneSkipped(report);
             return ExitCodes.Done;
         });
     }
 
-    private static async Task<List<(string, Manifest)>> ReadAllAsync(BackupCatalog catalog, CancellationToken cancellation)
-    {
-        var all = new List<(string, Manifest)>();
-        foreach (var name in await catalog.NamesWithDoubtsAsync(cancellation))
-        {
-            try
-            {
-                all.Add((name, await catalog.ReadAsync(name, cancellation)));
-            }
-            catch (BackupException e)
-            {
-                LiveLine.Warn($"warning: {e.Message}");
-            }
-        }
-        return all;
-    }
-
-    private static void Print(RestoreReport report, bool isDryRun)
+    private static void Print(RestoreReport report, bool isDryRun, bool saysTime)
     {
         foreach (var line in RestoreText.Lines(report, isDryRun)) Console.Out.WriteLine(TerminalText.Line(line));
+        if (saysTime && !report.Backup.MayLackWrites)
+            Console.Out.WriteLine($"the backup has every write from before {DefaultBackup.TextOf(report.Backup.Began)}");
     }
 
     private static void PrintJson(RestoreReport report, bool isDryRun) => JsonLine.Print(json =>
     {
         json.WriteString("backup", report.Name);
         json.WriteString("cluster", report.Backup.Cluster);
+        json.WriteString("taken", report.Backup.Began);
         json.WriteNumber("keys", report.Records);
         json.WriteNodes("behind", report.Behind);
         json.WriteBoolean("mayLackWrites", report.Backup.MayLackWrites);
@@ -113,7 +108,7 @@ internal static class RestoreCommand
         json.WriteStrings("warnings", report.Warnings);
     });
 
-    private static void WriteKeys(Utf8JsonWriter json, string field, IReadOnlyList<DynamoKey> keys)
+    public static void WriteKeys(Utf8JsonWriter json, string field, IReadOnlyList<DynamoKey> keys)
     {
         json.WriteStartArray(field);
         foreach (var key in keys)

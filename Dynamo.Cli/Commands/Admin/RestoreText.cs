@@ -84,7 +84,7 @@ internal static class RestoreText
         }
     }
 
-    private static IEnumerable<string> KeyLines(IReadOnlyList<DynamoKey> named, long count)
+    public static IEnumerable<string> KeyLines(IReadOnlyList<DynamoKey> named, long count)
     {
         foreach (var key in named) yield return $"  {key}";
         if (count > named.Count) yield return $"  and {count - named.Count} more";

@@ -11,12 +11,26 @@ internal sealed class BackupMutations(SimProcess process)
     public const string BackupProcess = "backup";
     public const string RestoreProcess = "restore";
     private RingVersion? _firstRing;
+    private ReadAnswers? _firstRead;
 
     public object Apply(WireMutation mutation, object message) => (mutation, process.Name, message) switch
     {
         (WireMutation.BackupsSkipHints, BackupProcess, HintsHeld held) => held with { Hints = [] },
         (WireMutation.SnapshotsLackAPartition, BackupProcess, SnapshotState state) =>
             state with { Parts = state.Parts.RemoveAll(part => part.Partition == 0) },
+        (WireMutation.ReapingGoesOn, BackupProcess, ClusterDirectory directory) => directory with
+        {
+            State = directory.State with { Header = directory.State.Header with { Level = FeatureLevel.V0150 } },
+        },
+        (WireMutation.UndoIgnoresLiveValues, RestoreProcess, ReadAnswers read) => new ReadAnswers(
+        [
+            .. read.Answers.Zip((_firstRead ??= read).Answers, (now, then) => now with { Set = new(now.Set!.Clock, then.Set!.Siblings) }),
+        ]),
+        (WireMutation.UndoKeepsNewKeys, _, WriteBatch writes) => writes with
+        {
+            Items = [.. writes.Items.Select(item =>
+                item is { Cause: WriteCause.Transfer, Set.IsDeleted: true } ? item with { Set = VersionSet.Empty } : item)],
+        },
         (WireMutation.BackupsNeedEveryNode, BackupProcess, SnapshotCoverage reply) =>
             reply with { Coverage = reply.Coverage with { MinCopies = 1 } },
         (WireMutation.RestoresKeepTheirRing, RestoreProcess, ClusterDirectory { State.Ring.Serving.IsNone: false } directory) =>

@@ -451,4 +451,13 @@ public enum WireMutation
 
     /// <summary>A coordinator stores only the first write of a page, and acknowledges all.</summary>
     PagesStoreOneWrite,
+
+    /// <summary>Nodes reap tombstones while a backup reads hints.</summary>
+    ReapingGoesOn,
+
+    /// <summary>An undo does not see the writes that have followed its dry run, and replaces them.</summary>
+    UndoIgnoresLiveValues,
+
+    /// <summary>An undo deletes no key.</summary>
+    UndoKeepsNewKeys,
 }
