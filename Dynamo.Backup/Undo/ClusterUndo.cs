@@ -51,14 +51,14 @@ internal sealed class ClusterUndo(
 
     private static BackupException Refusal(string reason) => new($"nothing was undone: {reason}");
 
-    private static void CheckPair((string Name, Manifest Backup) from, (string Name, Manifest Backup) until)
+    private static void CheckPair((string Name, Manifest Backup) from, (string Name, Manifest Backup) until, ClusterIdentity cluster)
     {
         foreach (var (name, backup) in new[] { from, until })
         {
             if (backup.MayLackWrites || backup.IsSalvage)
                 throw Refusal($"the backup {name} is incomplete, so a key that it lacks would look changed");
+            if (backup.Owner != cluster) throw Refusal($"the backup {name} is of {backup.Owner}, and this is {cluster}");
         }
-        if (from.Backup.Owner != until.Backup.Owner) throw Refusal($"{from.Name} and {until.Name} are backups of different clusters");
         if (from.Backup.Began >= until.Backup.Began) throw Refusal($"the backup {from.Name} is not older than {until.Name}");
     }
 
@@ -67,8 +67,8 @@ internal sealed class ClusterUndo(
         await using var use = await TargetUse.TryBeginReadingAsync(target, cancellation, progress);
         var (catalog, bucket) = (new BackupCatalog(target), keys.Bucket!);
         var (earlier, later) = (await catalog.ReadAsync(from, cancellation), await catalog.ReadAsync(until, cancellation));
-        CheckPair((from, earlier), (until, later));
         var cluster = await admin.DirectoryAsync(contact, timeout, cancellation);
+        CheckPair((from, earlier), (until, later), ClusterIdentity.Of(cluster.ClusterName, cluster.State));
         if (IndexBucket.Is(bucket, cluster.State, cluster.ClusterName))
             throw Refusal($"the bucket {bucket} holds index entries, which follow their records: undo the records' bucket");
         await new ProtectionCheck(admin.Nodes, timeout, cancellation).RequireUnprotectedAsync(cluster, [bucket]);

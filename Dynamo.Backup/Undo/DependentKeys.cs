@@ -17,7 +17,8 @@ internal static class DependentKeys
         var (key, isOwn) = (record.Key, record.Key.Bucket == bucket);
         if (isOwn && key.SortKey.SequenceEqual("head"u8) && key.Key.StartsWith("events 0 "u8)) return "the journal of persistent actors";
         if (!isLinearizable) return null;
-        if (isOwn && key.SortKey.SequenceEqual("fence"u8)) return "leases";
+        if (isOwn && key.SortKey.SequenceEqual("fence"u8) && record.Set.Siblings.Any(fence => long.TryParse(fence.Value.Span, out _)))
+            return "leases";
         foreach (var sibling in record.Set.Siblings.Where(sibling => sibling.Value.Span.IndexOf("\"pending\""u8) >= 0))
         {
             foreach (var ledger in JsonFields.Read(sibling.Value, 0, static (root, _) => LedgersIn(root).ToArray(), _ => []))

@@ -1,4 +1,5 @@
 using Dynamo.Backup.Restore;
+using Dynamo.Core.Linearizable;
 using Dynamo.Core.Versioning;
 
 namespace Dynamo.Backup.Undo;
@@ -56,10 +57,9 @@ internal readonly record struct KeyUndo(UndoOutcome Outcome, VersionSet? Write)
         }
     }
 
-    // A later write counts even if it has stored the same value. The tombstone of an expiry is no write.
+    // A later write counts even if it has stored the same value, or has expired since. An expiry itself is no write.
     private static bool HasChangedSince(VersionSet saved, VersionSet live, long nowMs) =>
-        !AreAlike(live, saved, nowMs)
-        || live.Siblings.Any(sibling => sibling.WriteId != 0 && saved.Holding(sibling.WriteId) is null);
+        !AreAlike(live, saved, nowMs) || !saved.Clock.Covers(RegisterOperation.WritesOf(live));
 
     private static bool Includes(Sibling[] all, Sibling[] some) => some.All(wanted => all.Any(sibling =>
         (sibling.IsTyped, sibling.ExpiresMs, sibling.Content) == (wanted.IsTyped, wanted.ExpiresMs, wanted.Content)

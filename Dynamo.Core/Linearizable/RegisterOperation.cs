@@ -47,7 +47,8 @@ internal abstract record RegisterOperation
 
     private static CausalContext ClockWith(VersionSet state, Dot dot) => state.Clock.Join(CausalContext.Of([dot], []));
 
-    private static CausalContext WritesOf(VersionSet set) =>
+    /// <summary>The set's clock without its expiries.</summary>
+    public static CausalContext WritesOf(VersionSet set) =>
         CausalContext.OfSorted(set.Clock.Vector.RemoveAll(entry => entry.Tenure == ExpiryTenure), set.Clock.Cloud);
 
     private sealed record Get : RegisterOperation;

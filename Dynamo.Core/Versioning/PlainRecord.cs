@@ -53,7 +53,7 @@ internal readonly ref struct PlainRecord
         }
         if (from.Count() != 0 || from.Count() != 1) return false;
         var flags = (SiblingFlags)from.Byte();
-        if ((flags & (SiblingFlags.Tombstone | SiblingFlags.Typed)) != 0) return false;
+        if (flags.HasFlag(SiblingFlags.Tombstone) || flags.HasFlag(SiblingFlags.Typed)) return false;
         if (HeadersIn(content[..contentBytes]) is not { } headerBytes) return false;
         _ = ReadDot(ref from);
         if (flags.HasFlag(SiblingFlags.HasWriteId)) _ = from.Fixed64();

@@ -1,10 +1,12 @@
 using System.Text;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Restore;
+using Dynamo.Backup.Targets;
 using Dynamo.Backup.Undo;
 using Dynamo.Client;
 using Dynamo.Client.DataTypes;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Linearizable;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using static Dynamo.Tests.Support.Given;
@@ -76,6 +78,34 @@ public sealed class UndoTests
             Assert.True(KeyUndo.AreAlike(before, before.Merge(undone, mode).Merge(hinted, mode), nowMs: 0)));
     }
 
+    [Fact]
+    public void A_later_write_of_a_linearizable_key_is_kept_although_it_has_expired()
+    {
+        var (before, tenure) = (Value("good", 1), new Tenure(new(77), 1));
+        var deleted = before.Put(new(before.Clock, default, IsTombstone: true, WriteId: 8, TimestampMs: 0), new(tenure, 1));
+        var later = deleted.Put(new(deleted.Clock, "later"u8.ToArray(), false, WriteId: 9, TimestampMs: 0, ExpiresMs: 5), new(tenure, 2));
+
+        var decision = KeyUndo.Of(new(StorageKey.Of("k"), before, deleted), RegisterOperation.Expire(later, 3, nowMs: 9), run: 3, nowMs: 9);
+
+        Assert.Equal(new(UndoOutcome.ChangedAgain, null), decision);
+    }
+
+    [Fact]
+    public async Task The_backups_of_another_cluster_are_refused()
+    {
+        await using var staging = await Site.StartAsync(hocon: "dynamo.cluster.name = staging");
+        await using var production = await Site.StartAsync();
+        await SetAsync(staging, "test", "k");
+        var from = await staging.BackUpAsync();
+        await staging.Client.RemoveAsync(new("k", "shop"));
+        var until = await staging.BackUpAsync();
+        production.Target = BackupTargets.Open(staging.Folder);
+
+        var refusal = await Assert.ThrowsAsync<BackupException>(() => UndoAsync(production, from, until));
+
+        Assert.Contains("is of staging", refusal.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("wallets", "w", null, "wallets", "the documents of ledgers")]
     [InlineData("wallets", "w", null, "shop", "the lines of the ledger of wallets/w")]
@@ -86,7 +116,7 @@ public sealed class UndoTests
         await using var site = await Site.StartAsync(3);
         await site.Admin.SetLinearizableAsync(site.Contact, "wallets", isLinearizable: true, Long);
         var from = await site.BackUpAsync();
-        var document = """{"log":{"ledger":"shop/wallets/w","count":1,"pending":[]}}"""u8.ToArray();
+        var document = (sort is null ? """{"log":{"ledger":"shop/wallets/w","count":1,"pending":[]}}"""u8 : "7"u8).ToArray();
         await site.Client.OverwriteAsync(sort is null ? new(key, bucket) : new(key, bucket) { Sort = sort }, document);
         var until = await site.BackUpAsync();
 
