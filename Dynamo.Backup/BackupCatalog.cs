@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Dynamo.Backup.Format;
+using Dynamo.Backup.Points;
 using Dynamo.Backup.Targets;
 using Dynamo.Client;
 using Dynamo.Client.Bulk;
@@ -58,6 +59,28 @@ public sealed class BackupCatalog(IBackupTarget target)
         using var content = new MemoryStream();
         await file.CopyToAsync(content, cancellation);
         return Manifest.Read(name, content.ToArray());
+    }
+
+    /// <summary>As <see cref="ReadAsync"/>, also for the name of a point.</summary>
+    internal async Task<Manifest> ReadAnyAsync(string name, CancellationToken cancellation)
+    {
+        var (backup, number) = PointCatalog.Parse(name);
+        try
+        {
+            return await new PointCatalog(target, cancellation).ReadAsync(await ReadAsync(backup, cancellation), number);
+        }
+        catch (MalformedBytesException e)
+        {
+            throw new BackupException($"the point {name} cannot be used: {e.Message}", e);
+        }
+    }
+
+    /// <summary>The manifest of a backup's last point, or else its own.</summary>
+    internal async Task<Manifest> ReadLastAsync(string name, CancellationToken cancellation)
+    {
+        var backup = await ReadAsync(name, cancellation);
+        var last = await new PointCatalog(target, cancellation).LastAsync(backup);
+        return last == 0 ? backup : await ReadAnyAsync(PointCatalog.NameOf(name, last), cancellation);
     }
 
     /// <summary>Reads all parts of a backup.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Nodes;
+using Dynamo.Backup.Points;
 using Dynamo.Backup.Targets;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
@@ -12,6 +13,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 
 namespace Dynamo.Backup;
@@ -42,6 +44,9 @@ public sealed class ClusterBackup(
 
     /// <summary>Reuses the parts of unchanged partitions without reading them back, so a damaged part stays damaged.</summary>
     public bool TrustsParts { get; init; }
+
+    /// <summary>Begins the backup's points, at the places of its snapshots in the stores' logs. A retake calls it again.</summary>
+    internal Func<Dictionary<NodeId, LogPlace>, PointRun>? BeginRun { get; init; }
 
     /// <exception cref="BackupException">
     /// The target cannot be used, or too many replicas are missing or incomplete. In that case,
@@ -75,13 +80,13 @@ public sealed class ClusterBackup(
         PartStore? parts = null;
         while (true)
         {
-            var site = await SiteOfAsync(node, cluster);
+            var settings = new ClusterSettings(cluster, await SiteOfAsync(node, cluster));
             parts ??= await PartStore.OfAsync(
                 target, TrustsParts, cancellation, cluster.ClusterName,
-                IndexBucket.AllOf(site.Links, [cluster.ClusterName, .. OtherSitesOf(cluster, site)]));
+                IndexBucket.AllOf(settings.Site.Links, [cluster.ClusterName, .. settings.OtherSites]));
             try
             {
-                return await SaveAsync(node, cluster, site, parts, mayRetake: retakesLeft-- > 0);
+                return await SaveAsync(node, settings, parts, mayRetake: retakesLeft-- > 0);
             }
             // All snapshots are taken again: an old one may hold a value whose tombstone a new one has reaped.
             catch (SnapshotsLostException lost)
@@ -98,12 +103,6 @@ public sealed class ClusterBackup(
         }
     }
 
-    private static string[] OtherSitesOf(ClusterDirectory cluster, SiteCompleteness site) =>
-    [
-        .. site.Links.Datacenters.Keys.Union(FormerNames.Of(cluster.State)).Except([cluster.ClusterName])
-            .Order(StringComparer.Ordinal),
-    ];
-
     private ClusterTracker TrackerOf(NodeAddress node, ClusterDirectory cluster) =>
         new(admin.Nodes, node, cluster, "Run the backup again", timeout, cancellation);
 
@@ -118,20 +117,19 @@ public sealed class ClusterBackup(
     /// <summary>Saves one set of snapshots.</summary>
     /// <exception cref="SnapshotsLostException">Only if <paramref name="mayRetake"/>.</exception>
     private async Task<(BackupReport Report, string? Failure)> SaveAsync(
-        NodeAddress node, ClusterDirectory cluster, SiteCompleteness site, PartStore parts, bool mayRetake)
+        NodeAddress node, ClusterSettings settings, PartStore parts, bool mayRetake)
     {
-        var siteLack = site.WhySeeding ?? site.WhyLost;
-        var otherSites = OtherSitesOf(cluster, site);
+        var (cluster, siteLack) = (settings.Cluster, settings.WhyIncomplete);
         var (began, startedAt) = (TimeProvider.System.GetUtcNow(), admin.Nodes.Now);
         using var stores = new ClusterStores(admin.Nodes, cluster, timeout, cancellation);
 
         progress?.Report(new BackupProgress("reading hints", 0, 0));
-        var clusterTimes = await stores.HoldReapingAsync();
+        await stores.HoldReapingAsync();
         var hintParts = new HintParts(stores, parts, cancellation);
         var hints = await hintParts.SaveAsync();
-        await stores.TakeSnapshotsAsync();
-        var span = clusterTimes is [] ? null
-            : new BackupSpan(clusterTimes.Min(), clusterTimes.Max() + (admin.Nodes.Now - startedAt));
+        var places = BeginRun is null ? null : await stores.LogKeysAsync();
+        var span = await stores.TakeSnapshotsAsync();
+        var run = BeginRun?.Invoke(places!.Where(place => !stores.IsLost(place.Key)).ToDictionary());
         var copies = await AwaitSnapshotsAsync(node, stores, mayRetake);
         var spread = admin.Nodes.Now - startedAt;
         var partitions = new PartitionParts(stores, copies, parts, progress, cancellation);
@@ -142,32 +140,24 @@ public sealed class ClusterBackup(
         var isInDoubt = doubts.Length > 0 && !isPartial;
         var form = isInDoubt || saved.Any(chain => chain.Layers.Length > 1) ? Manifest.DeltasForm
             : hintParts.HasItems || copies.Any(copy => copy.State.HasItems) ? Manifest.ItemsForm : Manifest.CurrentForm;
-        var backup = new Manifest(
-            form, cluster.ClusterName, began, stores.Ring.PartitionCount, cluster.Defaults,
-            cluster.State.Buckets.ToDictionary(b => b.Key, b => b.Value.Options),
-            [.. copies.Where(c => !stores.IsLost(c.Node)).Select(c => new ManifestNode(c.Node.Name, $"{c.State.Store}"))],
-            [.. stores.Lost.Keys.Order().Select(n => n.Name)],
-            MayLackWrites: doubts.Length > 0,
-            [.. hints.Concat(saved).OrderBy(chain => chain.Top.Partition).ThenBy(chain => chain.Top.Hash, StringComparer.Ordinal)
-                .SelectMany(chain => chain.Layers)])
+        var chains = hints.Concat(saved).OrderBy(chain => chain.Top.Partition).ThenBy(chain => chain.Top.Hash, StringComparer.Ordinal);
+        var backup = settings.ToManifest(form, began) with
         {
-            Founding = cluster.State.Header.FoundingId,
-            Span = span,
-            Grants = GrantEntries.All(cluster.State.Entries).ToArray() is [_, ..] grants ? grants : null,
-            DeniesByDefault = GrantEntries.DeniesByDefault(cluster.State.Entries),
-            OtherIndexSites = otherSites is [] ? null : otherSites,
-            FollowsPossibleLoss = PossibleLoss.IsSuspected(cluster.State, cluster.Defaults),
+            Nodes = [.. copies.Where(c => !stores.IsLost(c.Node)).Select(c => new ManifestNode(c.Node.Name, $"{c.State.Store}"))],
+            Missing = [.. stores.Lost.Keys.Order().Select(n => n.Name)],
+            MayLackWrites = doubts.Length > 0,
+            Parts = [.. chains.SelectMany(chain => chain.Layers)],
             Doubts = isInDoubt ? doubts : [],
-            Indexes = [.. IndexGeneration.DeclaredIn(cluster.State)
-                .Select(of => new SavedIndex(of.Bucket, of.Name, of.Register.Value))],
-        }.WithSettingsOf(cluster.State, site.Links);
+            Span = span,
+            Run = run is not null && doubts is [] ? await run.ConfirmAsync(stores.Whole) : null,
+        };
         var catalog = new BackupCatalog(target);
         var name = await catalog.WriteAsync(backup, cancellation);
         List<string> warnings =
             [.. LifecycleWarnings.Of(catalog.Expires, parts.Archived, await target.ArchiveRulesAsync(cancellation))];
         if (backup.FollowsPossibleLoss)
             warnings.Add("status reports that writes may be lost, so pruning keeps the last backup from before");
-        if (!backup.MayLackWrites && !await TryAnnounceAsync(stores, admin.Nodes.Now - startedAt))
+        if (!backup.MayLackWrites && !await stores.TryAnnounceAsync(new LastBackup((long)(admin.Nodes.Now - startedAt).TotalMilliseconds)))
             warnings.Add("no node has confirmed this backup, so status may show the age of an older one");
         if (spread > DefaultPurgeDelay)
         {
@@ -183,25 +173,10 @@ public sealed class ClusterBackup(
         return (report, isInDoubt ? Shortfall.CauseOf(stores) ?? $"{siteLack}." : null);
     }
 
-    private async Task<bool> TryAnnounceAsync(ClusterStores stores, TimeSpan age)
-    {
-        var announcement = new LastBackup((long)age.TotalMilliseconds);
-        foreach (var node in stores.Cluster.State.Present.Where(member => !stores.IsLost(member.Id)))
-        {
-            var response = await DynamoResult.OfAsync(
-                admin.Nodes.AskGossiperAsync<LastBackup>(node.Address, announcement, timeout, cancellation));
-            if (response.IsDone) return true;
-        }
-        return false;
-    }
-
     private async Task<IReadOnlyList<StoreCopy>> AwaitSnapshotsAsync(NodeAddress node, ClusterStores stores, bool mayRetake)
     {
         await CheckCoverageAsync(stores, mayRetake);
-        // What a node has handed over to a newcomer by now is with that one only.
-        var now = await TrackerOf(node, stores.Cluster).RefreshAsync();
-        if (Coverage.Holders(now.State).Except(Coverage.Holders(stores.Cluster.State)).ToArray() is [var newcomer, ..])
-            throw new BackupException($"node {newcomer} joined as the backup started: run it again");
+        stores.RequireNoNewcomer(await TrackerOf(node, stores.Cluster).RefreshAsync());
         var shares = new ConcurrentDictionary<NodeId, double>();
         var copies = await stores.AskAllAsync(store => stores.CopyOfAsync(store, share =>
         {

@@ -68,7 +68,7 @@ public sealed class ClusterRestore(
 
     internal Random Random { get; init; } = Random.Shared;
 
-    /// <param name="name">The backup's name.</param>
+    /// <param name="name">The name of the backup, or of one of its points.</param>
     /// <exception cref="BackupException">
     /// The backup is damaged, or the cluster cannot take it. Nothing was written, unless nodes or the target failed
     /// midway, or the message names a key that is <see cref="RestoreOutcome.TooLarge"/>.
@@ -120,9 +120,11 @@ public sealed class ClusterRestore(
     private async Task<RestoreReport> RunAsync(string name, RestoreOptions options, CommandSteps steps, AuditedCommand audit)
     {
         await using var use = await TargetUse.TryBeginReadingAsync(target, cancellation, progress);
-        var backup = await new BackupCatalog(target).ReadAsync(name, cancellation);
+        var backup = await new BackupCatalog(target).ReadAnyAsync(name, cancellation);
         var cluster = await CheckClusterAsync(options);
-        using var spool = options.Bucket is not null || backup.Parts.Any(part => part.Result is not null) ? new RecordSpool() : null;
+        using var spool = options.Bucket is not null || backup.Point is not null || backup.Parts.Any(part => part.Result is not null)
+            ? new RecordSpool()
+            : null;
         var indexBuckets = IndexBucket.AllOf(
             await admin.Nodes.LinksAsync(cluster, timeout, cancellation),
             [backup.Cluster, .. backup.OtherIndexSites ?? [], cluster.ClusterName, .. FormerNames.Of(cluster.State)]);

@@ -1,4 +1,5 @@
 using Dynamo.Backup.Format;
+using Dynamo.Backup.Points;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Access;
@@ -19,13 +20,13 @@ internal sealed class GrantRestore(GrantKeeper keeper, BackupCatalog catalog, Ca
         List<string> warnings = backup.Grants is null ? []
             : ["the backup has grants, and knows no revocation after the last backup: review 'dynamo admin grants'"];
         var grants = backup.Grants ?? [];
-        // A rebuilt cluster has lost its revocations, but later backups have them.
-        foreach (var later in (await catalog.NamesWithDoubtsAsync(cancellation)).SkipWhile(other => other != name).Skip(1))
+        // A rebuilt cluster has lost its revocations, but later backups and points have them.
+        var own = PointCatalog.Parse(name).Backup;
+        foreach (var later in (await catalog.NamesWithDoubtsAsync(cancellation)).SkipWhile(other => other != own))
         {
             try
             {
-                if (await catalog.ReadAsync(later, cancellation) is { Grants: { } newer } next
-                    && next.Cluster == backup.Cluster)
+                if (await catalog.ReadLastAsync(later, cancellation) is { Grants: { } newer } next && next.Cluster == backup.Cluster)
                     grants = Lowered(grants, newer);
             }
             catch (BackupException e)

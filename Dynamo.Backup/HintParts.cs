@@ -15,8 +15,7 @@ internal sealed class HintParts(ClusterStores stores, PartStore parts, Cancellat
         await stores.WithoutLostAsync(async () =>
         {
             saved.Clear();
-            var hints = await stores.AskAllAsync(async store => (await store.HintOwnersAsync()).Select(store.HintsAsync).ToArray());
-            await SaveAsync(stores.Merged([.. hints.SelectMany(h => h)]), saved);
+            await SaveAsync(await stores.HintsAsync(), saved);
         });
         return saved;
     }

@@ -1,4 +1,5 @@
 using Dynamo.Backup.Format;
+using Dynamo.Backup.Points;
 using Dynamo.Backup.Targets;
 using Dynamo.Client;
 using Dynamo.Client.Bulk;
@@ -90,7 +91,9 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
             use.ThrowIfLapsed();
             await target.RemoveAsync(BackupCatalog.Parts, part, cancellation);
         }, cancellation);
-        return new Removal(old, parts.Length)
+        var kept = all.Where(b => !old.Contains(b.Name)).Select(b => b.Backup);
+        var points = await new PointCatalog(target, cancellation).KeepOnlyAsync(kept, use.ThrowIfLapsed);
+        return new Removal(old, parts.Length + points)
         {
             Warnings = [.. shrinkages.Select(shrinkage => shrinkage.Warning)],
             Held = [.. Surplus(named, owner, keep).Where(name => name != spared && !old.Contains(name))],

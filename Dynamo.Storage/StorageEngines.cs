@@ -56,6 +56,7 @@ internal static class StorageEngines
             CacheBytes = caches.RecordCacheBytes,
             DigestCacheBytes = caches.DigestCacheBytes,
             NameCacheBytes = caches.NameCacheBytes,
+            KeyLogBytes = memory.KeyLogBytes,
             ReadThreads = memory.ReadThreads,
         };
         var backend = DiskBackend.Open(folder, options);

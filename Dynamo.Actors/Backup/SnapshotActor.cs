@@ -20,7 +20,7 @@ namespace Dynamo.Actors.Backup;
 /// </summary>
 internal sealed class SnapshotActor(
     NodeId self, BucketOptions defaults, IStorageEngine engine, LossRecord losses, ReapingHolds holds, BackgroundPace pace,
-    int pageBytes)
+    int pageBytes, TimeSpan maxSkew)
     : UntypedActor, IWithTimers
 {
     // Backups that were killed leave theirs behind, so the one that was read longest ago gives way.
@@ -35,6 +35,7 @@ internal sealed class SnapshotActor(
 
     // The one that was read last is at the end.
     private readonly List<Open> _open = [];
+    private readonly OrderedDictionary<ulong, PointSnapshot> _points = [];
     private ClusterView _view = new(self, ClusterState.Empty, []);
     private (ulong Id, string Reason)? _lastEnd;
 
@@ -43,8 +44,8 @@ internal sealed class SnapshotActor(
     /// <param name="pageBytes">Bound of one answer; a larger item goes alone.</param>
     public static Props Props(
         NodeId self, BucketOptions defaults, IStorageEngine engine, LossRecord losses, ReapingHolds holds, BackgroundPace pace,
-        int pageBytes) =>
-        Akka.Actor.Props.Create(() => new SnapshotActor(self, defaults, engine, losses, holds, pace, pageBytes));
+        int pageBytes, TimeSpan maxSkew = default) =>
+        Akka.Actor.Props.Create(() => new SnapshotActor(self, defaults, engine, losses, holds, pace, pageBytes, maxSkew));
 
     protected override void OnReceive(object message)
     {
@@ -61,6 +62,11 @@ internal sealed class SnapshotActor(
                 TellAtPace(Try(() => new RecordsPage(Find(asked.Id).Snapshot.Page(asked.Partition, asked.At))));
                 break;
             case HintRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(_hints.Page(asked.Owner, asked.At)))); break;
+            case LogKeys asked: LogKeysFor(asked.Id); break;
+            case LogLapsed: engine.KeyLog.Stop(); break;
+            case TakePoint asked: Sender.Tell(Try(() => Take(asked))); break;
+            case ChangedKeysRequest asked: Sender.Tell(Try(() => PointOf(asked.Id).KeysAfter(asked.Skip))); break;
+            case PointRecordsRequest asked: Sender.Tell(Try(() => new RecordsPage(PointOf(asked.Id).Page(asked, pageBytes)))); break;
             case DropSnapshot drop: End(drop.Id, "its backup has ended"); break;
             case ViewChanged changed:
                 _view = changed.View;
@@ -75,6 +81,8 @@ internal sealed class SnapshotActor(
     protected override void PostStop()
     {
         holds.Clear();
+        engine.KeyLog.Stop();
+        foreach (var point in _points.Values) point.Dispose();
         _open.ForEach(open => open.Snapshot.Dispose());
     }
 
@@ -84,11 +92,42 @@ internal sealed class SnapshotActor(
             return new AdminRefused("it was restarted or out of reach since the backup began");
         holds.Add(asked.Id);
         Timers.StartSingleTimer(new HoldLapsed(asked.Id), new HoldLapsed(asked.Id), MaxHold);
-        return new ReapingHeld(_clock.NowMs);
+        return new ReapingHeld(_clock.NowMs, (int)maxSkew.TotalMilliseconds);
     }
 
     private SnapshotCoverage CoverageOf(Snapshot snapshot) =>
         new(snapshot.Coverage with { Lost = losses.PartitionsOf(snapshot.PartitionCount) });
+
+    private void LogKeysFor(ulong id)
+    {
+        Timers.StartSingleTimer(LogLapsed.Instance, LogLapsed.Instance, MaxIdle);
+        engine.KeyLog.KeepAsync(id).PipeTo(Sender, Self, place => new KeysLogged(place), e => new AdminRefused(Words(e)));
+    }
+
+    private SnapshotCoverage Take(TakePoint asked)
+    {
+        if (_points.ContainsKey(asked.Id)) return new(PointOf(asked.Id).Coverage);
+        if (_points.Count == MaxSnapshots) End(_points.GetAt(0).Key, "other points were taken");
+        // The keys are listed afterwards, so that the snapshot has no change without its key.
+        var records = engine.TakeSnapshot();
+        var changed = records.Gaps.IsEmpty && _hints.Damaged == 0 ? engine.KeyLog.KeysAfter(asked.Since) : null;
+        holds.Remove(asked.Id);
+        if (changed is null)
+        {
+            records.Dispose();
+            throw new StoreException("it is damaged or refilling, or no longer knows all keys that have changed");
+        }
+        var coverage = ReplicaCoverage.Of(_view, defaults) with { Lost = losses.PartitionsOf(_view.Ring.PartitionCount) };
+        _points[asked.Id] = new(records, changed, coverage);
+        return new(PointOf(asked.Id).Coverage);
+    }
+
+    private PointSnapshot PointOf(ulong id)
+    {
+        if (!_points.TryGetValue(id, out var point)) throw new StoreException("it no longer has the snapshot of this point");
+        Timers.StartSingleTimer(id, new Idle(id), MaxIdle);
+        return point;
+    }
 
     private SnapshotState Take(TakeSnapshot asked)
     {
@@ -141,8 +180,9 @@ internal sealed class SnapshotActor(
     private void End(ulong id, string reason)
     {
         holds.Remove(id);
-        if (_open.Find(open => open.Snapshot.Id == id) is not { } ended) return;
         Timers.Cancel(id);
+        if (_points.Remove(id, out var point)) point.Dispose();
+        if (_open.Find(open => open.Snapshot.Id == id) is not { } ended) return;
         _lastEnd = (id, reason);
         _open.Remove(ended);
         ended.Snapshot.Dispose();
@@ -178,6 +218,11 @@ internal sealed class SnapshotActor(
     private sealed record Idle(ulong Id);
 
     private sealed record HoldLapsed(ulong Id);
+
+    private sealed record LogLapsed
+    {
+        public static readonly LogLapsed Instance = new();
+    }
 
     private sealed record Open(Snapshot Snapshot, int DamagedHints)
     {

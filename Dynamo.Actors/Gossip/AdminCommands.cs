@@ -33,6 +33,7 @@ internal sealed class AdminCommands(
         {
             case IWireMessage change when OperatorChanges.Includes(change): OnChange(change, sender); break;
             case LastBackup backup: OnLastBackup(backup, sender); break;
+            case LastPoint point: OnLastPoint(point, sender); break;
             case EnforcementQuery: OnEnforcementQuery(sender); break;
             case RefusalQuery query: sender.Tell(new RefusalReport(refusals.Between(query.Node, query.At))); break;
             case ReachRequest request: _reach.Begin(request, sender, node.NowMs); break;
@@ -48,7 +49,7 @@ internal sealed class AdminCommands(
     public void Tick() => _reach.Tick(node.NowMs);
 
     private static bool NeedsServingNode(object message) =>
-        message is LastBackup || (message is IWireMessage change && OperatorChanges.Includes(change));
+        message is LastBackup or LastPoint || (message is IWireMessage change && OperatorChanges.Includes(change));
 
     private void OnChange(IWireMessage change, IActorRef sender)
     {
@@ -63,10 +64,17 @@ internal sealed class AdminCommands(
         var nowMs = WallMs;
         if (backup.AgeMs is { } ageMs && own.Id is not null)
         {
-            own.Change(BackupAge.Note(own.State, ageMs, nowMs));
+            own.Change(BackupAge.OfBackups.Note(own.State, ageMs, nowMs));
             ChangeLog.Add(context.System, _log, sender, backup, backup);
         }
-        sender.Tell(new LastBackup(BackupAge.Of(own.State, nowMs)));
+        sender.Tell(new LastBackup(BackupAge.OfBackups.In(own.State, nowMs)));
+    }
+
+    // It comes once a minute, which would crowd the audit log.
+    private void OnLastPoint(LastPoint point, IActorRef sender)
+    {
+        if (point.AgeMs is { } ageMs && own.Id is not null) own.Change(BackupAge.OfPoints.Note(own.State, ageMs, WallMs));
+        sender.Tell(new LastPoint(BackupAge.OfPoints.In(own.State, WallMs)));
     }
 
     private void OnEnforcementQuery(IActorRef sender)

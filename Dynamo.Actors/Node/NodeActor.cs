@@ -258,7 +258,8 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
         Start(NodePaths.StopLeases, NearStore(
             StopLeaseActor.Props(_engine, Context.System.Scheduler.Now.ToUnixTimeMilliseconds(), NowMs)));
         var snapshots = Start(NodePaths.Snapshots, NearStore(
-            SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _losses, holds, _pace, _settings.Limits.BatchBytes)));
+            SnapshotActor.Props(
+                _self.Id, _settings.Bucket, _engine, _losses, holds, _pace, _settings.Limits.BatchBytes, _settings.Clock.MaxSkew)));
         var feeds = Start(NodePaths.Feeds, NearStore(FeedActor.Props(_settings, _engine, replica)));
         var feedKeeper = Start(
             NodePaths.FeedKeeper, NearStore(FeedKeeper.Props(_settings, _engine, _pace, [scanner, reaper, feeds])));

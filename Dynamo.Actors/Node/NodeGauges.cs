@@ -62,7 +62,10 @@ internal sealed class NodeGauges : IDisposable
             () => _now?.View.State.Feeds().Select(entry => OfBucket(entry.Bucket, entry.Feed.RetentionMs / 1000)) ?? [],
             "s", "The retention of a bucket's feed.");
         _meter.CreateObservableGauge(
-            "dynamo.backup.age", OfLastBackup, "s", "Time since the cluster's last complete backup began; absent without one.");
+            "dynamo.backup.age", () => AgeOf(BackupAge.OfBackups), "s",
+            "Time since the cluster's last complete backup began; absent without one.");
+        _meter.CreateObservableGauge(
+            "dynamo.point.age", () => AgeOf(BackupAge.OfPoints), "s", "Time since the last announced point began; absent without one.");
         Show("dynamo.background.share", "1", "Background work throttle, from 0.125 to 1 (full speed).", now => now.Status.BackgroundShare);
         Show("dynamo.clock.lead", "s", "Wall clock offset from the cluster median; negative if behind.", now => now.Status.ClockLeadMs / 1000.0);
         Show("dynamo.members", "{node}", "Current cluster members.", now => now.View.State.Members.Keys.Count(n => !now.View.State.IsGone(n)));
@@ -112,8 +115,8 @@ internal sealed class NodeGauges : IDisposable
     private IEnumerable<Measurement<double>> OfLinks(Func<LinkProgress, TimeSpan, double> read) => Links.Links.Select(link =>
         new Measurement<double>(read(link.Of, link.Lag), new KeyValuePair<string, object?>("datacenter", link.Of.Peer)));
 
-    private IEnumerable<Measurement<long>> OfLastBackup() =>
-        _now is { } now && BackupAge.Of(now.View.State, TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds()) is { } ageMs
+    private IEnumerable<Measurement<long>> AgeOf(BackupAge last) =>
+        _now is { } now && last.In(now.View.State, TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds()) is { } ageMs
             ? [new(ageMs / 1000)] : [];
 
     private IEnumerable<Measurement<int>> OfSite()

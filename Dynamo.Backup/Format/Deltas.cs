@@ -21,10 +21,14 @@ internal static class Deltas
     /// <summary>A later layer replaces a key's record whole. A merge would bring back values whose tombstones are reaped.</summary>
     /// <param name="layers">The base first.</param>
     /// <inheritdoc cref="Between" path="/exception"/>
-    public static async IAsyncEnumerable<PartRecord> Apply(IReadOnlyList<IAsyncEnumerable<PartRecord>> layers)
+    public static IAsyncEnumerable<PartRecord> Apply(IReadOnlyList<IAsyncEnumerable<PartRecord>> layers) =>
+        Fold(layers).Where(record => !record.IsRemoval);
+
+    /// <summary>The one delta that has the effect of several.</summary>
+    /// <inheritdoc cref="Apply" path="/*[not(self::summary)]"/>
+    public static async IAsyncEnumerable<PartRecord> Fold(IReadOnlyList<IAsyncEnumerable<PartRecord>> layers)
     {
-        await foreach (var records in ByKeyAsync(layers))
-            if (Array.FindLast(records, record => record is not null) is { IsRemoval: false } top) yield return top;
+        await foreach (var records in ByKeyAsync(layers)) yield return Array.FindLast(records, record => record is not null)!.Value;
     }
 
     /// <returns>For each key, its record in each stream. The array is reused.</returns>

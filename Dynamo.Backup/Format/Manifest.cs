@@ -45,6 +45,21 @@ internal sealed record SavedOption(string Bucket, string Name, long Value);
 /// <summary>In the cluster's time. A backup has each write that was acknowledged before it began, and none from after its end.</summary>
 internal sealed record BackupSpan(DateTimeOffset Began, DateTimeOffset Ended);
 
+/// <summary>A backup and its points.</summary>
+/// <param name="Id">Random: 32 hex digits.</param>
+/// <param name="IntervalMs">The follower's time from one point to the next.</param>
+internal sealed record SavedRun(string Id, long IntervalMs)
+{
+    /// <summary>A time that is further from the run's nearest point lies in a gap.</summary>
+    [JsonIgnore]
+    public TimeSpan MaxDistance => TimeSpan.FromMinutes(1) + (3 * TimeSpan.FromMilliseconds(Math.Clamp(IntervalMs, 0, int.MaxValue)));
+}
+
+/// <summary>The place of a point in its run.</summary>
+/// <param name="Number">From 1.</param>
+/// <param name="Previous">The name of the manifest in the point before, or the run's id in the first.</param>
+internal sealed record SavedPoint(long Number, string Previous);
+
 /// <summary>A declared index.</summary>
 internal sealed record SavedIndex(string Bucket, string Name, string Declaration);
 
@@ -157,6 +172,16 @@ public sealed record Manifest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal BackupSpan? Span { get; init; }
 
+    /// <summary>Absent unless a follower has made the backup, and its points count.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal SavedRun? Run { get; init; }
+
+    /// <summary>Only in the manifest of a point.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal SavedPoint? Point { get; init; }
+
     /// <summary>The backup has every write that was acknowledged before this time.</summary>
     internal DateTimeOffset Began => Span?.Began ?? Taken;
 
@@ -207,6 +232,8 @@ public sealed record Manifest(
             var backup = JsonSerializer.Deserialize<Manifest>(content, Json)!;
             if (backup.Grants?.Any(grant => grant is null) == true) throw new FormatException("a grant is null");
             if (backup.OtherIndexSites?.Any(site => site is null) == true) throw new FormatException("a site is null");
+            // The id is a part of file names.
+            if (backup.Run is { } run && !TargetLayout.PointFile.IsMatch(TargetLayout.PointFileOf(run, 1))) throw new FormatException("invalid run");
             return backup.Founding >= 0 ? backup : throw new FormatException("negative founding id");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)

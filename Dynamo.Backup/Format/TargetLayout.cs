@@ -7,6 +7,7 @@ internal static partial class TargetLayout
 {
     public const string Parts = "parts";
     public const string Manifests = "backups";
+    public const string Points = "points";
 
     [GeneratedRegex(@"^[0-9a-f]{64}\z", RegexOptions.None, 1000)]
     public static partial Regex PartFile { get; }
@@ -17,6 +18,9 @@ internal static partial class TargetLayout
 
     [GeneratedRegex(@"^[0-9]{8}-[0-9]{6}-[0-9a-f]{16}\z", RegexOptions.None, 1000)]
     public static partial Regex BackupName { get; }
+
+    [GeneratedRegex(@"^(?<run>[0-9a-f]{32})-(?<number>[0-9]{9})\z", RegexOptions.None, 1000)]
+    public static partial Regex PointFile { get; }
 
     [GeneratedRegex(@"^dynamo-[0-9a-f]{32}\.tmp\z", RegexOptions.None, 1000)]
     public static partial Regex TempFile { get; }
@@ -32,6 +36,8 @@ internal static partial class TargetLayout
 
     /// <summary>The tilde sorts after every letter and digit, so a listing that is cut short lacks the probe.</summary>
     public static string NewProbeFile() => $"~{Guid.NewGuid():n}.probe";
+
+    public static string PointFileOf(SavedRun run, long number) => FormattableString.Invariant($"{run.Id}-{number:d9}");
 
     public static string NewTempFile() => $"dynamo-{Guid.NewGuid():n}.tmp";
 }

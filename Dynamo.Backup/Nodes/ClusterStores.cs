@@ -1,10 +1,13 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using Dynamo.Backup.Format;
+using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 
 namespace Dynamo.Backup.Nodes;
@@ -15,6 +18,8 @@ internal sealed class ClusterStores : IDisposable
     private readonly StoreReader[] _stores;
     private readonly Task<NodeId[]> _down;
     private readonly NodeQuestions _nodes;
+    private readonly TimeSpan _timeout;
+    private readonly CancellationToken _cancellation;
     private readonly TimeSpan _restartsCountFrom;
     // Nodes end a hold after a minute and an idle snapshot after ten, and a backup may need either for longer.
     private static readonly TimeSpan KeepEvery = TimeSpan.FromSeconds(15);
@@ -24,14 +29,20 @@ internal sealed class ClusterStores : IDisposable
     private readonly ConcurrentDictionary<NodeId, ReplicaCoverage> _replicas = [];
     private readonly CancellationTokenSource _ended = new();
     private volatile bool _holdsReaping;
+    private ReapingHeld[] _held = [];
+    private TimeSpan _heldAt;
 
-    public ClusterStores(NodeQuestions nodes, ClusterDirectory cluster, TimeSpan timeout, CancellationToken cancellation)
+    /// <param name="only">The nodes to read. All others count as lost from the start. Null: all are read.</param>
+    public ClusterStores(
+        NodeQuestions nodes, ClusterDirectory cluster, TimeSpan timeout, CancellationToken cancellation, IReadOnlyCollection<NodeId>? only = null)
     {
         Cluster = cluster;
-        _nodes = nodes;
+        (_nodes, _timeout, _cancellation) = (nodes, timeout, cancellation);
         // A node that has only just started may still count as down.
         _restartsCountFrom = nodes.Now - timeout;
-        _down = nodes.DownAsync(cluster, timeout, cancellation);
+        foreach (var node in Coverage.Holders(cluster.State).Where(node => only?.Contains(node) == false))
+            _lost[node] = "it has missed an earlier point";
+        _down = nodes.DownAsync(cluster with { Unreachable = cluster.Unreachable.RemoveAll(IsLost) }, timeout, cancellation);
         var backup = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
         _stores = [.. cluster.State.Holders.Select(node => new StoreReader(nodes, node, backup, timeout, cancellation))];
         foreach (var node in Coverage.Holders(cluster.State).Except(_stores.Select(s => s.Node))) _lost[node] = "it is gone";
@@ -49,7 +60,13 @@ internal sealed class ClusterStores : IDisposable
 
     public Coverage Coverage => new(Cluster.State, Cluster.Defaults, _replicas.Where(r => !IsLost(r.Key)).ToDictionary());
 
-    public bool IsAnyLeft => _stores.Any(store => !IsLost(store.Node));
+    /// <summary>The nodes that are read, and whose snapshots are whole.</summary>
+    public IEnumerable<NodeId> Whole => _replicas
+        .Where(node => !IsLost(node.Key) && node.Value is { Incomplete.Count: 0, HasDamagedHints: false }).Select(node => node.Key);
+
+    public IEnumerable<StoreReader> Left => _stores.Where(store => !IsLost(store.Node));
+
+    public bool IsAnyLeft => Left.Any();
 
     public bool IsLost(NodeId node) => _lost.ContainsKey(node);
 
@@ -63,24 +80,35 @@ internal sealed class ClusterStores : IDisposable
     }
 
     /// <summary>Call before the hints are read. Each node then keeps all tombstones until it has taken its snapshot.</summary>
-    /// <returns>The cluster's time at each node. None: the cluster has nodes of 0.15.0, which go on reaping.</returns>
-    public async Task<DateTimeOffset[]> HoldReapingAsync()
+    /// <remarks>It does nothing in a cluster with nodes of 0.15.0.</remarks>
+    public async Task HoldReapingAsync()
     {
-        _holdsReaping = Cluster.State.Level >= FeatureLevel.V0160;
-        var held = _holdsReaping ? await AskAllAsync(store => store.HoldReapingAsync(isRenewal: false)) : [];
-        return [.. held.Select(node => DateTimeOffset.FromUnixTimeMilliseconds(node.ClusterMs))];
+        (_holdsReaping, _heldAt) = (Cluster.State.Level >= FeatureLevel.V0160, _nodes.Now);
+        _held = _holdsReaping ? await AskAllAsync(store => store.HoldReapingAsync(isRenewal: false)) : [];
+    }
+
+    /// <summary>Call before the snapshots.</summary>
+    /// <returns>The place in each store's log from which the next point lists its keys.</returns>
+    public async Task<Dictionary<NodeId, LogPlace>> LogKeysAsync()
+    {
+        var places = new ConcurrentDictionary<NodeId, LogPlace>();
+        await AskAllAsync(async store =>
+        {
+            var logged = await store.LogKeysAsync();
+            places[store.Node] = logged.Place;
+            return logged;
+        });
+        return places.ToDictionary();
     }
 
     /// <summary>A node whose hold has lapsed is lost.</summary>
-    public async Task TakeSnapshotsAsync()
-    {
-        await AskAllAsync(async store =>
-        {
-            if (_holdsReaping) await store.HoldReapingAsync(isRenewal: true);
-            return await store.TakeSnapshotAsync(Ring.PartitionCount);
-        });
-        _holdsReaping = false;
-    }
+    /// <returns>Null: no node has told the cluster's time.</returns>
+    public Task<BackupSpan?> TakeSnapshotsAsync() => EndHoldsAsync(store => store.TakeSnapshotAsync(Ring.PartitionCount));
+
+    /// <summary>Takes the snapshots of a point, and enters the nodes' accounts into <see cref="Coverage"/>.</summary>
+    /// <inheritdoc cref="TakeSnapshotsAsync" path="/returns"/>
+    public Task<BackupSpan?> TakePointsAsync(IReadOnlyDictionary<NodeId, LogPlace> since) => EndHoldsAsync(async store =>
+        _replicas[store.Node] = (await store.TakePointAsync(since[store.Node])).Coverage);
 
     /// <summary>Waits for a store's snapshot, and enters the node's account of it into <see cref="Coverage"/>.</summary>
     public async Task<StoreCopy> CopyOfAsync(StoreReader store, Action<double> progress)
@@ -113,6 +141,32 @@ internal sealed class ClusterStores : IDisposable
         }
     }
 
+    /// <summary>The hints of all nodes, each key once.</summary>
+    public async Task<IAsyncEnumerable<BackupItem>> HintsAsync()
+    {
+        var hints = await AskAllAsync(async store => (await store.HintOwnersAsync()).Select(store.HintsAsync).ToArray());
+        return Merged([.. hints.SelectMany(ofNode => ofNode)]);
+    }
+
+    /// <summary>What a node has handed over to a newcomer by now is with that one only.</summary>
+    /// <param name="now">From after the snapshots.</param>
+    /// <exception cref="BackupException">A node has joined.</exception>
+    public void RequireNoNewcomer(ClusterDirectory now)
+    {
+        if (Coverage.Holders(now.State).Except(Coverage.Holders(Cluster.State)).ToArray() is [var newcomer, ..])
+            throw new BackupException($"node {newcomer} joined as the backup started: run it again");
+    }
+
+    /// <summary>Tells one node the age of a backup or a point.</summary>
+    /// <returns>False: none has confirmed it.</returns>
+    public async Task<bool> TryAnnounceAsync<T>(T announcement)
+        where T : class, IWireMessage
+    {
+        foreach (var node in Cluster.State.Present.Where(member => !IsLost(member.Id)))
+            if ((await DynamoResult.OfAsync(_nodes.AskGossiperAsync<T>(node.Address, announcement, _timeout, _cancellation))).IsDone) return true;
+        return false;
+    }
+
     /// <summary>What the copies hold together, each key once.</summary>
     public IAsyncEnumerable<BackupItem> Merged(IReadOnlyList<IAsyncEnumerable<BackupItem>> copies) =>
         ReplicaMerge.Of(copies, key => Cluster.State.ModeOf(key, Cluster.Defaults));
@@ -123,6 +177,20 @@ internal sealed class ClusterStores : IDisposable
         _ended.Cancel();
         _ended.Dispose();
         foreach (var store in _stores) store.DropSnapshot();
+    }
+
+    private async Task<BackupSpan?> EndHoldsAsync<T>(Func<StoreReader, Task<T>> takeSnapshot)
+        where T : class
+    {
+        await AskAllAsync(async store =>
+        {
+            if (_holdsReaping) await store.HoldReapingAsync(isRenewal: true);
+            return await takeSnapshot(store);
+        });
+        _holdsReaping = false;
+        if (_held is []) return null;
+        var endMs = _held.Max(node => node.ClusterMs + node.MaxSkewMs) + (long)Math.Ceiling((_nodes.Now - _heldAt).TotalMilliseconds);
+        return new(DateTimeOffset.FromUnixTimeMilliseconds(_held.Min(node => node.ClusterMs)), DateTimeOffset.FromUnixTimeMilliseconds(endMs));
     }
 
     // Ends as cancelled.

@@ -45,6 +45,14 @@ internal sealed class ClusterTracker(
         throw new BackupException($"no node of the cluster {first.ClusterName} responds. {resume}");
     }
 
+    /// <summary>The directory of a member that responds, with the nodes that are out of its reach now.</summary>
+    /// <inheritdoc cref="RefreshAsync" path="/exception"/>
+    public async Task<ClusterDirectory> CurrentAsync()
+    {
+        await RefreshAsync();
+        return await nodes.DirectoryAsync(Contact, timeout, cancellation);
+    }
+
     // A move that was known earlier says nothing about one that is unknown now.
     private static ClusterState Merge(ClusterState known, ClusterState fresh) => (known with
     {

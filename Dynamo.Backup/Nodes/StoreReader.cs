@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
@@ -5,6 +6,7 @@ using Dynamo.Client.Timing;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 
 namespace Dynamo.Backup.Nodes;
@@ -62,6 +64,27 @@ internal sealed class StoreReader(NodeQuestions nodes, Member node, ulong backup
         NodeQuestions.MaybeAsync(() => nodes.StatusOfAsync(MemberInfo.Of(node), timeout, cancellation));
 
     public IAsyncEnumerable<BackupPage> PartitionAsync(int partition) => PagesAsync(at => new SnapshotRecordsRequest(backup, partition, at));
+
+    /// <inheritdoc cref="LogKeys"/>
+    public Task<KeysLogged> LogKeysAsync() => AskAsync<KeysLogged>(NodePaths.Snapshots, new LogKeys(backup | 1));
+
+    /// <inheritdoc cref="TakePoint"/>
+    public Task<SnapshotCoverage> TakePointAsync(LogPlace since) =>
+        AskAsync<SnapshotCoverage>(NodePaths.Snapshots, new TakePoint(backup, since));
+
+    /// <summary>The keys that the store has logged for its point.</summary>
+    public async Task<List<StorageKey>> ChangedKeysAsync()
+    {
+        List<StorageKey> all = [];
+        while (await AskAsync<ChangedKeys>(NodePaths.Snapshots, new ChangedKeysRequest(backup, all.Count)) is { Keys: [_, ..] keys })
+            all.AddRange(keys);
+        return all;
+    }
+
+    /// <summary>The records that the snapshot of its point has of some keys.</summary>
+    /// <param name="keys">In the order of the store, and few enough for one message.</param>
+    public IAsyncEnumerable<BackupItem> PointRecordsAsync(ImmutableArray<StorageKey> keys) =>
+        PagesAsync(at => new PointRecordsRequest(backup, keys, at)).SelectMany(page => page.Items());
 
     /// <summary>Shows the node that its snapshot is still needed.</summary>
     public void KeepSnapshot() => nodes.Tell(node, NodePaths.Snapshots, new SnapshotQuery(backup));

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Dynamo.Backup.Format;
+using Dynamo.Backup.Points;
 using Dynamo.Backup.Targets;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
@@ -23,11 +24,31 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
     public IReadOnlySet<string> AlsoBuckets { get; init; } = ImmutableHashSet<string>.Empty;
 
     /// <param name="progress">Receives the bytes read so far.</param>
-    /// <exception cref="MalformedBytesException">A part is missing or damaged.</exception>
-    public async IAsyncEnumerable<BackupItem> ReadAsync(
-        Action<long> progress, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <exception cref="MalformedBytesException">A part or a point is missing or damaged.</exception>
+    public IAsyncEnumerable<BackupItem> ReadAsync(Action<long> progress, CancellationToken cancellation) => backup.Point is not null
+        ? ReadPointAsync(progress, cancellation)
+        // Hints and records are merged first, or a tombstone could be restored and reaped before its value arrives.
+        : ReadPartitionsAsync(
+            PartChain.Of(backup.Parts),
+            readers => ReplicaMerge.Of([.. readers.Select(reader => ItemsOf(reader.RecordsAsync(), reader.Chain))], ModeOf),
+            progress, cancellation);
+
+    // The points have all hints of their own time, so those of the backup are left out.
+    private async IAsyncEnumerable<BackupItem> ReadPointAsync(Action<long> progress, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var waiting = new Queue<PartChain[]>(PartChain.Of(backup.Parts).GroupBy(chain => chain.Top.Partition)
+        using var points = await FoldedPoints.ReadAsync(target, backup, cancellation);
+        var chains = PartChain.Of(backup.Parts).Where(chain => chain.Top.Sources.Count > 0);
+        var saved = ReadPartitionsAsync(chains, readers => readers.Single().RecordsAsync(), progress, cancellation);
+        var records = Deltas.Apply([saved, points[PointDelta.Records].RecordsAsync()]);
+        var hints = Deltas.Apply([points[PointDelta.Hints].RecordsAsync()]);
+        await foreach (var item in ReplicaMerge.Of([ItemsOf(records, chain: null), ItemsOf(hints, chain: null)], ModeOf)) yield return item;
+    }
+
+    private async IAsyncEnumerable<T> ReadPartitionsAsync<T>(
+        IEnumerable<PartChain> chains, Func<ChainReader[], IAsyncEnumerable<T>> read, Action<long> progress,
+        [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var waiting = new Queue<PartChain[]>(chains.GroupBy(chain => chain.Top.Partition)
             .Select(partition => partition.DistinctBy(chain => chain.Content.Hash).ToArray()));
         var open = new Queue<ChainReader[]>();
         try
@@ -36,10 +57,7 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
             {
                 while (waiting.TryPeek(out var next) && HasRoom(open, next))
                     open.Enqueue([.. waiting.Dequeue().Select(chain => new ChainReader(target, chain, cancellation))]);
-                // Hints and records are merged first, or a tombstone could be restored and reaped before its value arrives.
-                var copies = open.Peek().Select(reader => reader.RecordsAsync().Where(record => IsSelected(record.Key))
-                    .SelectMany(record => ItemsOf(record, reader.Chain))).ToArray();
-                await foreach (var item in ReplicaMerge.Of(copies, ModeOf).WithCancellation(cancellation)) yield return item;
+                await foreach (var item in read(open.Peek()).WithCancellation(cancellation)) yield return item;
                 foreach (var reader in open.Dequeue())
                 {
                     done += reader.Chain.Content.Bytes;
@@ -52,6 +70,9 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
             foreach (var reader in open.SelectMany(readers => readers)) await reader.DisposeAsync();
         }
     }
+
+    private IAsyncEnumerable<BackupItem> ItemsOf(IAsyncEnumerable<PartRecord> records, PartChain? chain) =>
+        records.Where(record => IsSelected(record.Key)).SelectMany(record => chain is null ? record.Items() : ItemsOf(record, chain));
 
     private bool IsSelected(StorageKey key) => _selected.Matches(key) || (AlsoBuckets.Count > 0 && AlsoBuckets.Contains(key.Bucket));
 

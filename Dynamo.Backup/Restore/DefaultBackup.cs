@@ -1,4 +1,3 @@
-using System.Globalization;
 using Dynamo.Backup.Format;
 using Dynamo.Client;
 using Dynamo.Client.Syntax;
@@ -21,38 +20,9 @@ internal static class DefaultBackup
             + $"pass --backup {candidates[^1].Name}");
     }
 
-    /// <summary>The newest complete backup that has no write from after a time.</summary>
+    /// <summary>The backups of the one cluster that could be meant.</summary>
     /// <inheritdoc cref="Choose" path="/*[not(self::summary)]"/>
-    public static string EndedBy(DateTimeOffset time, IReadOnlyList<NamedBackup> all, string cluster)
-    {
-        var timed = TimedOf(all, cluster);
-        return timed.LastOrDefault(b => b.Backup.Span!.Ended <= time).Name ?? throw new BackupException(
-            $"no complete backup has ended by {TextOf(time)}: the first is {timed[0].Name}, "
-            + $"which ended at {TextOf(timed[0].Backup.Span!.Ended)}. Older ones are chosen by their names");
-    }
-
-    /// <summary>The oldest complete backup that has every write from before a time.</summary>
-    /// <inheritdoc cref="Choose" path="/*[not(self::summary)]"/>
-    public static string BegunFrom(DateTimeOffset time, IReadOnlyList<NamedBackup> all, string cluster)
-    {
-        var timed = TimedOf(all, cluster);
-        return timed.FirstOrDefault(b => b.Backup.Began >= time).Name ?? throw new BackupException(
-            $"no complete backup has begun since {TextOf(time)}: the last is {timed[^1].Name}, "
-            + $"which began at {TextOf(timed[^1].Backup.Began)}. Make a backup now");
-    }
-
-    public static string TextOf(DateTimeOffset time) =>
-        time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFF'Z'", CultureInfo.InvariantCulture);
-
-    private static NamedBackup[] TimedOf(IReadOnlyList<NamedBackup> all, string cluster)
-    {
-        NamedBackup[] timed =
-            [.. CandidatesOf(all, cluster).Where(b => b.Backup is { MayLackWrites: false, Span: not null }).OrderBy(b => b.Backup.Began)];
-        return timed is not [] ? timed : throw new BackupException(
-            "no complete backup in the target records when it ended, so choose one by its name: see 'dynamo admin backup --list'");
-    }
-
-    private static NamedBackup[] CandidatesOf(IReadOnlyList<NamedBackup> all, string cluster)
+    public static NamedBackup[] CandidatesOf(IReadOnlyList<NamedBackup> all, string cluster)
     {
         NamedBackup[] candidates = [.. all.Where(b => !b.Backup.IsSalvage)];
         if (candidates.Any(b => b.Backup.Cluster == cluster)) candidates = [.. candidates.Where(b => b.Backup.Cluster == cluster)];

@@ -24,15 +24,19 @@ public static class BackupTargets
     }
 
     /// <exception cref="MalformedBytesException">The part is missing or archived.</exception>
-    internal static async Task<Stream> OpenPartAsync(this IBackupTarget target, string hash, CancellationToken cancellation)
+    internal static Task<Stream> OpenPartAsync(this IBackupTarget target, string hash, CancellationToken cancellation) =>
+        target.OpenStoredAsync(TargetLayout.Parts, hash, cancellation);
+
+    /// <exception cref="MalformedBytesException">The file is missing or archived.</exception>
+    internal static async Task<Stream> OpenStoredAsync(this IBackupTarget target, string folder, string name, CancellationToken cancellation)
     {
         try
         {
-            return await target.OpenAsync(TargetLayout.Parts, hash, cancellation);
+            return await target.OpenAsync(folder, name, cancellation);
         }
         catch (BackupException)
         {
-            var file = await target.InspectAsync(TargetLayout.Parts, hash, cancellation);
+            var file = await target.InspectAsync(folder, name, cancellation);
             if (file is { IsArchived: false }) throw;
             throw new MalformedBytesException(
                 file is null ? "it is missing" : "it is archived, and must first be restored to a readable storage class");

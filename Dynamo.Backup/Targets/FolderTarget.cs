@@ -78,9 +78,10 @@ internal sealed class FolderTarget(string root, Action<string> sync) : IBackupTa
     }
 
     // Pruning deletes parts by the list of manifests, so each change of that list is made durable first.
+    // A point must be durable before its successor.
     private void SyncManifests(string folder)
     {
-        if (folder == TargetLayout.Manifests) sync(Path.Combine(root, folder));
+        if (folder is TargetLayout.Manifests or TargetLayout.Points) sync(Path.Combine(root, folder));
     }
 
     private DirectoryInfo Create(DirectoryInfo folder)

@@ -8,6 +8,7 @@ using Dynamo.Client.Syntax;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Indexes;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
@@ -66,7 +67,7 @@ internal sealed class ClusterUndo(
     {
         await using var use = await TargetUse.TryBeginReadingAsync(target, cancellation, progress);
         var (catalog, bucket) = (new BackupCatalog(target), keys.Bucket!);
-        var (earlier, later) = (await catalog.ReadAsync(from, cancellation), await catalog.ReadAsync(until, cancellation));
+        var (earlier, later) = (await catalog.ReadAnyAsync(from, cancellation), await catalog.ReadAnyAsync(until, cancellation));
         var cluster = await admin.DirectoryAsync(contact, timeout, cancellation);
         CheckPair((from, earlier), (until, later), ClusterIdentity.Of(cluster.ClusterName, cluster.State));
         if (IndexBucket.Is(bucket, cluster.State, cluster.ClusterName))

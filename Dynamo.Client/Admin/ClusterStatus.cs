@@ -17,6 +17,9 @@ internal sealed record ClusterStatus(
 
     public IndexNotes IndexNotes { get; init; } = IndexNotes.None;
 
+    /// <summary>Null: no follower has announced a point, or the contact does not say.</summary>
+    public TimeSpan? PointAge { get; init; }
+
     public RingInfo Ring => Cluster.Ring;
 
     public IEnumerable<MemberInfo> Gone => Cluster.Members.Where(m => m.IsGone);
@@ -37,12 +40,16 @@ internal sealed record ClusterStatus(
         var feeds = NodeQuestions.MaybeAsync(() => admin.FeedsAsync(contact, timeout, cancellation));
         var indexes = admin.IndexesInAsync(cluster.Directory, timeout, cancellation);
         var backupAge = BackupAgeAsync();
+        var point = cluster.Directory.State is { Level: >= FeatureLevel.V0160, Ring.To.IsNone: false }
+            ? NodeQuestions.MaybeAsync(() => admin.Nodes.AskGossiperAsync<LastPoint>(contact, new LastPoint(null), timeout, cancellation))
+            : Task.FromResult<LastPoint?>(null);
         var statuses = await admin.Nodes.StatusesAsync(cluster.Directory, timeout, cancellation).ConfigureAwait(false);
         return new(
             cluster, statuses, await links.ConfigureAwait(false), await feeds.ConfigureAwait(false),
             await backupAge.ConfigureAwait(false))
         {
             Indexes = await indexes.ConfigureAwait(false),
+            PointAge = await point.ConfigureAwait(false) is { AgeMs: { } ageMs } ? TimeSpan.FromMilliseconds(ageMs) : null,
         };
 
         async Task<TimeSpan?> BackupAgeAsync()

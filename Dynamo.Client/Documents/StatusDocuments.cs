@@ -8,7 +8,7 @@ internal sealed record StatusDocument(
     IReadOnlyList<ChangeDocument> Staged, bool? Split, bool? PlanWaiting, IReadOnlyList<string> Gone, string FeatureLevel,
     bool? Seeding, IReadOnlyList<LinkDocument>? Links, IReadOnlyList<string>? SeedingBuckets,
     IReadOnlyList<string>? LostBuckets, bool? GivenUp, bool? Held, IReadOnlyList<FeedDocument>? Feeds, long? BackupAgeMs,
-    IReadOnlyList<IndexDocument>? Indexes = null)
+    long? PointAgeMs, IReadOnlyList<IndexDocument>? Indexes = null)
 {
     public static StatusDocument Of(ClusterStatus status, IEnumerable<MemberInfo>? shown = null)
     {
@@ -20,7 +20,7 @@ internal sealed record StatusDocument(
             [.. status.Gone.Select(member => member.Id.Name)], cluster.FeatureLevel,
             here?.IsSeeding, here?.Links.Select(LinkDocument.Of).ToArray(), here?.SeedingBuckets, here?.LostBuckets,
             here?.IsGivenUp, here?.IsHeld, status.Feeds?.Select(FeedDocument.Of).ToArray(),
-            (long?)status.BackupAge?.TotalMilliseconds,
+            (long?)status.BackupAge?.TotalMilliseconds, (long?)status.PointAge?.TotalMilliseconds,
             status.Indexes.Count == 0 ? null : [.. status.Indexes.Select(index => IndexDocument.Of(index, status.IndexNotes))]);
     }
 }

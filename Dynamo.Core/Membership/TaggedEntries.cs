@@ -31,7 +31,7 @@ internal enum EntryTag
     /// <summary>By bucket: the last generation that shortened the feed's retention.</summary>
     FeedShortened = 12,
 
-    /// <summary>Without a name: see <see cref="Backup.BackupAge"/>.</summary>
+    /// <summary>Without a name, or as "point": see <see cref="Backup.BackupAge"/>.</summary>
     LastBackup = 13,
 
     /// <summary>Without a name: see <see cref="Planning.WaitingPlan"/>.</summary>

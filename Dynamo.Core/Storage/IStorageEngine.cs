@@ -107,6 +107,8 @@ internal interface IStorageEngine : IDisposable
 
     IFeedIndexes Feeds { get; }
 
+    IKeyLog KeyLog { get; }
+
     /// <summary>Cheap. A gap opens before a read can miss its records, so check this after the read.</summary>
     StoreGaps Gaps => StoreGaps.None;
 

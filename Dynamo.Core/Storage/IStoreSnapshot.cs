@@ -1,4 +1,5 @@
 using Dynamo.Core.Ring;
+using Dynamo.Core.Versioning;
 
 namespace Dynamo.Core.Storage;
 
@@ -17,4 +18,7 @@ internal interface IStoreSnapshot : IDisposable
 
     /// <summary>Like <see cref="IStorageEngine.Scan"/>.</summary>
     IReadOnlyList<StoredRecord> Scan(Token first, Token last, StorageKey? after, int max);
+
+    /// <summary>Like <see cref="IStorageEngine.Read"/> of an own record.</summary>
+    Record Read(StorageKey key);
 }

@@ -75,6 +75,12 @@ internal static class BackupCodec
         to.Bool(m.IsRenewal);
     }
 
+    public static void Write(ByteWriter to, ReapingHeld m)
+    {
+        to.Fixed64((ulong)m.ClusterMs);
+        to.Count(m.MaxSkewMs);
+    }
+
     public static void Write(ByteWriter to, DropSnapshot m) => to.Fixed64(m.Id);
 
     public static DropSnapshot ReadDrop(ref ByteReader from) => new(from.Fixed64());
@@ -115,14 +121,14 @@ internal static class BackupCodec
         return PartitionSet.Of(words);
     }
 
-    private static void Write(ByteWriter to, BackupPlace place)
+    public static void Write(ByteWriter to, BackupPlace place)
     {
         to.MaybeKey(place.After);
         to.MaybeKey(place.Cut);
         if (place.CutAt is { } dot) VersionCodec.Write(to, dot);
     }
 
-    private static BackupPlace ReadPlace(ref ByteReader from)
+    public static BackupPlace ReadPlace(ref ByteReader from)
     {
         var (after, cut) = (from.MaybeKey(), from.MaybeKey());
         return new BackupPlace(after, cut, cut is null ? null : VersionCodec.ReadDot(ref from));

@@ -21,7 +21,8 @@ internal sealed record TakeSnapshot(ulong Id, int Partitions) : IWireMessage;
 internal sealed record HoldReaping(ulong Id, bool IsRenewal) : IWireMessage;
 
 /// <param name="ClusterMs">The cluster's time, as the node knows it.</param>
-internal sealed record ReapingHeld(long ClusterMs) : IWireMessage;
+/// <param name="MaxSkewMs">How far that time may be off.</param>
+internal sealed record ReapingHeld(long ClusterMs, int MaxSkewMs) : IWireMessage;
 
 /// <summary>Asks how far a snapshot is; answered as <see cref="TakeSnapshot"/> is.</summary>
 internal sealed record SnapshotQuery(ulong Id) : IWireMessage;

@@ -58,6 +58,9 @@ internal readonly record struct MemoryBudget(long Bytes)
     /// <summary>What the other caches leave, because a cached record saves far more work than a cached block.</summary>
     public long RecordCacheBytes => CacheBytes - BlockCacheBytes - NameCacheBytes - DigestCacheBytes;
 
+    /// <summary>Used only while a backup follows the cluster.</summary>
+    public long KeyLogBytes => Bytes / 32;
+
     /// <summary>Disk reads in flight. Each holds a thread and a record.</summary>
     public int ReadThreads => (int)Math.Clamp(Bytes >> 24, 8, 64);
 

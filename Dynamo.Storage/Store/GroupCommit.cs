@@ -54,6 +54,8 @@ internal sealed class GroupCommit
 
     public ChangeMarks Changes { get; } = new();
 
+    public required KeyLog KeyLog { get; init; }
+
     /// <inheritdoc cref="IStorageEngine.OpenedAt"/>
     public (StoreId Store, long Commit) OpenedAt { get; }
 
@@ -137,6 +139,7 @@ internal sealed class GroupCommit
         Drain();
         // A recovery may lose or revive any record.
         Changes.Mark(KeyRange.All.First, KeyRange.All.Last, _state.Commits + 1);
+        KeyLog.Stop();
         Resume(keepsId: false);
     }
 
@@ -196,6 +199,7 @@ internal sealed class GroupCommit
     private void Write(Committed commit)
     {
         Changes.Mark(_transaction.Batch);
+        KeyLog.Add(_transaction.Batch);
         _names?.BeginCommit(_transaction.Batch);
         // A gap shows before the records in it go.
         if (_transaction.State.Gaps.Generation > _state.Gaps.Generation)

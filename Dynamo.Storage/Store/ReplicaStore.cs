@@ -33,7 +33,10 @@ internal class ReplicaStore : IStorageEngine
         (_backend, _options) = (backend, options);
         if (options.CacheBytes > 0) _cache = new RecordCache(options.CacheBytes, options.DigestCacheBytes ?? options.CacheBytes);
         if (options.NameCacheBytes > 0) _names = new NameCache(options.NameCacheBytes);
-        _writer = new GroupCommit(backend, _cache, _names, options);
+        _writer = new GroupCommit(backend, _cache, _names, options)
+        {
+            KeyLog = new(options.KeyLogBytes, call => Exclusively(_ => call(LastCommit))),
+        };
         _compactor = new Compactor(backend, _writer, options.Log);
         Journal = new WriteJournal(backend, _writer, Exclusively);
         Feeds = new FeedIndexes(_backend, _writer, this, Exclusively);
@@ -211,6 +214,8 @@ internal class ReplicaStore : IStorageEngine
         return page;
     }
 
+    public IKeyLog KeyLog => _writer.KeyLog;
+
     public IStoreSnapshot TakeSnapshot()
     {
         while (true)
@@ -339,6 +344,8 @@ internal class ReplicaStore : IStorageEngine
 
         public IReadOnlyList<StoredRecord> Scan(Token first, Token last, StorageKey? after, int max) =>
             rows.ScanRecords(null, first, last, after, max);
+
+        public Record Read(StorageKey key) => rows.GetRecord(new RecordKey(key));
 
         public void Dispose() => rows.Dispose();
     }

@@ -39,6 +39,9 @@ internal sealed record StoreOptions(string Engine, StoreOwner Owner, Func<StoreI
     /// <summary>The memory of the <see cref="NameCache"/>; 0: no cache.</summary>
     public long NameCacheBytes { get; init; }
 
+    /// <summary>The memory of the <see cref="KeyLog"/>, while that runs.</summary>
+    public long KeyLogBytes { get; init; } = 16 << 20;
+
     /// <summary>See <see cref="Backend.IRowReader.HasCheapSeeks"/>. Only true of the tiny stores of tests.</summary>
     public bool HasCheapSeeks { get; init; }
 

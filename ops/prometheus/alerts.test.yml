@@ -43,6 +43,7 @@ tests:
       - { series: 'dynamo_index_keys_read{node="n1",bucket="b",index="j"}', values: "0+900x60" }
       - { series: 'dynamo_transfers_received_total{node="n1"}', values: "0x60" }
       - { series: 'dynamo_backup_age_seconds{job="dynamo", node="n1"}', values: "86400+60x60" }
+      - { series: 'dynamo_point_age_seconds{job="dynamo", node="n1"}', values: "70x60" }
     promql_expr_test:
       - { expr: "count(ALERTS) or vector(0)", eval_time: 60m, exp_samples: [{ labels: "{}", value: 0 }] }
 
@@ -110,6 +111,7 @@ tests:
       - { series: 'dynamo_index_keys_read{node="n1",bucket="b",index="j"}', values: "900x90" }
       - { series: 'dynamo_transfers_received_total{node="n1"}', values: "12x90" }
       - { series: 'dynamo_backup_age_seconds{node="n1"}', values: "108000+60x90" }
+      - { series: 'dynamo_point_age_seconds{node="n1"}', values: "0+60x90" }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 80m
@@ -123,6 +125,7 @@ tests:
           - { labels: '{alertname="DynamoHttpsCertificateExpires"}', value: 1 }
           - { labels: '{alertname="DynamoNodeDown"}', value: 1 }
           - { labels: '{alertname="DynamoNodeStruggles"}', value: 1 }
+          - { labels: '{alertname="DynamoPointOld"}', value: 1 }
           - { labels: '{alertname="DynamoRequestsFail"}', value: 1 }
           - { labels: '{alertname="DynamoRequestsRefused"}', value: 1 }
           - { labels: '{alertname="DynamoRequestsSlow"}', value: 1 }

@@ -170,6 +170,12 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "lookups by {{ $labels.bucket }}/{{ $labels.index }} fail, and its build makes no progress: see 'dynamo admin status'" }
 
+      # The age is absent unless a follower has run.
+      - alert: DynamoPointOld
+        expr: min by (job) (dynamo_point_age_seconds) > 600
+        labels: { severity: warning }
+        annotations: { summary: "the last point began {{ $value | humanizeDuration }} ago: see the follower's log" }
+
       # For a nightly job.
       - alert: DynamoBackupOld
         expr: min by (job) (dynamo_backup_age_seconds) > 30 * 3600

@@ -3,7 +3,8 @@ namespace Dynamo.Tests.Checker;
 /// <summary>A complete backup is a read that sees every write, and every delete, that was acknowledged before it began.</summary>
 /// <param name="history">Has ended.</param>
 /// <param name="site">The data centre that was backed up.</param>
-public sealed class BackupRules(History history, Site? site)
+/// <param name="rule">The rule of backups, or that of points.</param>
+public sealed class BackupRules(History history, Site? site, Rule rule = Rule.BackupHolds)
 {
     private readonly ILookup<Key, Operation> _byKey = history.Operations.ToLookup(o => o.Key);
     private readonly Dictionary<string, BucketModel> _buckets =
@@ -21,10 +22,11 @@ public sealed class BackupRules(History history, Site? site)
         var model = new KeyModel(key, [.. _byKey[key], .. _byKey[new Key(key.Bucket, "")]], _buckets[key.Bucket], history.ClockError);
         var read = new Operation(Verb.Get, key) { IsFinal = true, Ending = Ending.Ok, Start = start, End = end, Site = site };
         show(read);
-        history.Tally.Judges(Rule.BackupHolds, model.LastOwed(read) is not null);
+        history.Tally.Judges(rule, model.LastOwed(read) is not null);
         if (model.Missing(read, read.Shown).FirstOrDefault(IsOwed) is { } missed) return $"as {read}: misses {missed}";
         foreach (var value in read.Shown.Select(model.ValueOf).OfType<Operation>())
         {
+            if (value.Start > end) return $"as {read}: {value} began later";
             if (model.ReplacerOf(value, read) is { } by && IsOwed(by)) return $"as {read}: {value} was replaced by {by}";
         }
         return null;

@@ -35,6 +35,7 @@ public enum Rule
     BackupHolds,
     BackupEnds,
     RestoreHolds,
+    PointHolds,
     UndoHolds,
     Sessions,
     BulkOrder,

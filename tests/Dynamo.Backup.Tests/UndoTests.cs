@@ -1,5 +1,6 @@
 using System.Text;
 using Dynamo.Backup.Format;
+using Dynamo.Backup.Points;
 using Dynamo.Backup.Restore;
 using Dynamo.Backup.Targets;
 using Dynamo.Backup.Undo;
@@ -103,7 +104,7 @@ public sealed class UndoTests
 
         var refusal = await Assert.ThrowsAsync<BackupException>(() => UndoAsync(production, from, until));
 
-        Assert.Contains("is of staging", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("is of 'staging'", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -145,18 +146,19 @@ public sealed class UndoTests
     {
         await using var site = await Site.StartAsync();
         var (first, second) = (await site.BackUpAsync(), await site.BackUpAsync());
-        var (start, cluster) = (DateTimeOffset.UnixEpoch, first.Backup.Cluster);
+        var start = DateTimeOffset.UnixEpoch;
         (string, Manifest)[] all =
         [
             ("old", first.Backup with { Span = null }), ("a", Between(10, 20)), ("partial", Between(24, 26) with { MayLackWrites = true }),
             ("b", Between(30, 40)),
         ];
+        var timeline = new Timeline(new(site.Target, default), all);
 
         Assert.InRange(second.Backup.Span!.Began, first.Backup.Span!.Began, second.Backup.Span.Ended);
-        Assert.Equal(["a", "a", "b"], new[] { 20, 39, 40 }.Select(at => DefaultBackup.EndedBy(start.AddSeconds(at), all, cluster)));
-        Assert.Equal(["a", "b", "b"], new[] { 10, 11, 30 }.Select(at => DefaultBackup.BegunFrom(start.AddSeconds(at), all, cluster)));
-        Assert.Contains("the first is a", Assert.Throws<BackupException>(() => DefaultBackup.EndedBy(start.AddSeconds(19), all, cluster)).Message);
-        Assert.Contains("the last is b", Assert.Throws<BackupException>(() => DefaultBackup.BegunFrom(start.AddSeconds(31), all, cluster)).Message);
+        Assert.Equal(["a", "a", "b"], await Task.WhenAll(new[] { 20, 39, 40 }.Select(at => timeline.EndedByAsync(start.AddSeconds(at)))));
+        Assert.Equal(["a", "b", "b"], await Task.WhenAll(new[] { 10, 11, 30 }.Select(at => timeline.BegunFromAsync(start.AddSeconds(at)))));
+        Assert.Contains("The next is a", (await Assert.ThrowsAsync<BackupException>(() => timeline.EndedByAsync(start.AddSeconds(19)))).Message);
+        Assert.Contains("before it is b", (await Assert.ThrowsAsync<BackupException>(() => timeline.BegunFromAsync(start.AddSeconds(31)))).Message);
 
         Manifest Between(int began, int ended) => first.Backup with { Span = new(start.AddSeconds(began), start.AddSeconds(ended)) };
     }

@@ -8,8 +8,18 @@ public sealed partial class DataCommandsTests
     {
         var page = await File.ReadAllTextAsync($"{TutorialTests.RootOf()}/docs/operate/undo.md");
         var lines = TutorialTests.Blocks(page, "sh").Single().Split('\n').Skip(1);
+        // The follower must be the shell's own child, and each pause lasts for so many points.
+        var script = string.Join('\n', lines).Replace("dynamo admin backup", $"'{nodes.Cli.Program}' admin backup", StringComparison.Ordinal);
 
-        var output = await PasteAsync(string.Join('\n', lines));
+        var output = await PasteAsync($$"""
+            trap 'kill $! 2>/dev/null; wait' EXIT
+            points() { ls backups/points 2>/dev/null | wc -l; }
+            sleep() {
+              last=$(($(points) + $1))
+              until [ $(points) -gt $last ] && ls backups/backups/*.json >/dev/null 2>&1; do kill -0 $! || exit 1; command sleep 0.1; done
+            }
+            {{script}}
+            """);
 
         Assert.EndsWith("got earlier values: 1 key\nchanged again, and kept: 1 key\n  devices/d2\nactive\nretired\n", output);
     }

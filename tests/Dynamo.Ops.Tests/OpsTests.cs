@@ -53,6 +53,19 @@ public sealed class OpsTests
     }
 
     [Fact]
+    public void The_follower_has_the_nodes_certificate_and_passes_the_network_policy()
+    {
+        var nodes = KubernetesYaml.LoadAllFromString(Read("kubernetes/statefulset.yaml")).OfType<V1StatefulSet>().Single().Spec.Template;
+        var policy = KubernetesYaml.Deserialize<V1NetworkPolicy>(Read("kubernetes/network-policy.yaml")).Spec;
+        var pod = KubernetesYaml.Deserialize<V1Deployment>(Read("kubernetes/backup.yaml"), strict: true).Spec.Template;
+
+        Assert.Contains(policy.Ingress[0].FromProperty[1].PodSelector.MatchLabels.Single(), pod.Metadata.Labels);
+        Assert.Equal(nodes.Spec.Volumes[0].Secret.SecretName, pod.Spec.Volumes[0].Secret.SecretName);
+        Assert.Equal(nodes.Spec.Containers[0].EnvFrom[0].SecretRef.Name, pod.Spec.Containers[0].EnvFrom[0].SecretRef.Name);
+        Assert.Equal(nodes.Spec.Containers[0].VolumeMounts[^1].MountPath, pod.Spec.Containers[0].VolumeMounts[0].MountPath);
+    }
+
+    [Fact]
     public void The_nodes_of_the_compose_file_find_each_other()
     {
         var file = new DeserializerBuilder().IgnoreUnmatchedProperties().Build().Deserialize<ComposeFile>(Read("docker/compose.yml"));
@@ -70,6 +83,7 @@ public sealed class OpsTests
     [InlineData("docker/compose.yml")]
     [InlineData("docker/Dockerfile")]
     [InlineData("kubernetes/statefulset.yaml")]
+    [InlineData("kubernetes/backup.yaml")]
     public void The_image_is_tagged_with_this_version(string file) =>
         Assert.Contains($"akkadynamo:{Actors.Telemetry.ProductVersion.Text}", Read(file), StringComparison.Ordinal);
 

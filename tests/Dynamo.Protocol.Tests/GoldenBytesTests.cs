@@ -242,7 +242,14 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         hints request         | A12.1 |
         drain state           | A11.1 | 0102ac02
         hold reaping | B14.1 | 070000000000000001
-        reaping held | B15.1 | 0500000000000000
+        reaping held | B15.1 | 050000000000000001
+        log keys | B16.1 | 0700000000000000
+        keys logged | B17.1 | 0700000000000000ac02
+        take point | B18.1 | 08000000000000000700000000000000ac02
+        changed keys request | B19.1 | 080000000000000002
+        changed keys | B20.1 | 012068199ca63b0154050063617274
+        point records request | B21.1 | 0800000000000000012068199ca63b01540500636172740000
+        last point | B22.1 | 0164
         snapshot query | B2.1 | ffffffffffffffff
         snapshot under way | B3.1 | 0807060504030201000000000000e03f0000
         snapshot | B3.1 | 0807060504030201000000000000f03f0200043030666601ac02ff1f026666ffffffffffffffff7f0102

@@ -29,6 +29,8 @@ public sealed record Scenario
         ["backups"] = new() { BacksUp = true, Restores = true, ChangesRing = true, ChangesN = true },
         ["restores"] =
             new() { BacksUp = true, Restores = true, ChangesRing = true, ChangesN = true, Faults = [Fault.SlowDisk, Fault.Crash] },
+        ["points"] = new() { StoresPoints = true, Reaps = true, Focus = Step.Delete, ChangesRing = true },
+        ["points-of-all-keys"] = new() { StoresPoints = true, ChangesRing = true, ChangesN = true },
         ["sessions"] = new() { HasSessions = true },
         ["grants"] = new() { Nodes = 4, HasTenant = true },
         ["journals"] = new() { HasJournals = true },
@@ -221,6 +223,9 @@ public sealed record Scenario
 
     /// <inheritdoc cref="Backups.BackupOperator.Prunes"/>
     public bool Prunes { get; init; }
+
+    /// <inheritdoc cref="Backups.PointOperator"/>
+    public bool StoresPoints { get; init; }
 
     /// <inheritdoc cref="Backups.RestoreOperator"/>
     public bool Restores { get; init; }

@@ -25,6 +25,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public IWriteJournal Journal => inner.Journal;
 
+    public IKeyLog KeyLog => inner.KeyLog;
+
     /// <summary>All mutations that were requested.</summary>
     public ImmutableArray<Mutation> Written
     {
@@ -330,6 +332,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
         public IReadOnlyList<StoredRecord> Scan(Token first, Token last, StorageKey? after, int max) =>
             engine.Readable(records.Scan(first, last, after, max));
+
+        public Record Read(StorageKey key) => engine.Readable([new(key, records.Read(key))])[0].Record;
 
         public void Dispose() => records.Dispose();
     }

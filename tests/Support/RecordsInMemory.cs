@@ -19,6 +19,8 @@ internal sealed class RecordsInMemory(IReadOnlyList<StoredRecord> records) : ISt
         return page;
     }
 
+    public Core.Versioning.Record Read(StorageKey key) => throw new NotSupportedException();
+
     public void Dispose()
     {
     }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Dynamo.Backup;
 using Dynamo.Backup.Format;
+using Dynamo.Backup.Points;
 using Dynamo.Backup.Targets;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
@@ -39,12 +40,15 @@ internal static class BackupCommand
         {
             Description = "With --prune --keep: whose backups, if the target has those of several clusters.",
         };
+        var following = new BackupFollowing();
         var command = new Command("backup", "Backs up the cluster while it serves. Parts already in the target are verified and reused.")
         {
-            target, partial, trust, keep, accept, prune, cluster, list, verify, name,
+            target, partial, trust, keep, following.Follow, following.Every, accept, prune, cluster, list, verify, name,
         };
         command.Validators.Add(result =>
         {
+            if (result.GetValue(following.Follow) && new[] { partial, prune, list, verify }.FirstOrDefault(result.GetValue) is { } other)
+                result.AddError($"--follow cannot be combined with {other.Name}.");
             if (result.GetValue(list) && result.GetValue(verify)) result.AddError("--list and --verify cannot be combined.");
             if (result.GetValue(prune) && (result.GetValue(list) || result.GetValue(verify)))
                 result.AddError("--prune cannot be combined with --list or --verify.");
@@ -55,24 +59,41 @@ internal static class BackupCommand
         });
         return AdminCall.Make(command, async call =>
         {
+            var interval = following.IntervalOf(call, call.Get(keep));
             using var files = BackupTargets.Open(call.Get(target)!);
             var catalog = new BackupCatalog(files);
-            if (call.Get(list)) return await ListAsync(call, catalog);
-            if (call.Get(verify)) return await VerifyAsync(call, catalog, await FindAsync(call, catalog, call.Get(name)));
+            if (call.Get(list)) return await ListAsync(call, catalog, new(files, call.Cancellation));
+            if (call.Get(verify))
+                return await VerifyAsync(call, catalog, new(files, call.Cancellation), await FindAsync(call, catalog, call.Get(name)));
             if (call.Get(prune))
                 return await BackupPruning.RunAsync(call, files, call.Get(keep), call.Get(cluster), call.Get(accept));
             var (contact, info) = await call.FindFormedAsync();
             var owner = ClusterIdentity.Of(info.Name, info.Directory.State);
-            var pruned = call.Get(keep) is var (count, age)
-                ? new PrunedBackup(files, owner, count, call.Cancellation) { AcceptsShrinkage = call.Get(accept), KeepsFor = age }
-                : null;
-            var report = await (pruned?.RunAsync(BackUpAsync) ?? BackUpAsync());
-            if (call.IsJson) PrintJson(report);
-            else Print(report);
-            foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
-            if (pruned is not null && await pruned.PruneAsync(report.Name) is var (removed, isInUse))
-                BackupPruning.Print(call, removed, isInUse);
+            if (interval is null) await RunAsync(BackUpAsync);
+            else await BackupFollowing.RunAsync(call, contact, files, interval.Value, call.Get(trust), RunAsync);
             return ExitCodes.Done;
+
+            async Task<BackupReport> RunAsync(Func<Task<BackupReport>> backUp)
+            {
+                var pruned = call.Get(keep) is var (count, age)
+                    ? new PrunedBackup(files, owner, count, call.Cancellation) { AcceptsShrinkage = call.Get(accept), KeepsFor = age }
+                    : null;
+                var report = await (pruned?.RunAsync(backUp) ?? backUp());
+                if (call.IsJson) PrintJson(report);
+                else Print(report);
+                foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
+                try
+                {
+                    if (pruned is not null && await pruned.PruneAsync(report.Name) is var (removed, isInUse))
+                        BackupPruning.Print(call, removed, isInUse);
+                }
+                catch (BackupException e) when (interval is not null)
+                {
+                    // The points matter more than the room.
+                    LiveLine.Warn($"warning: {e.Message}");
+                }
+                return report;
+            }
 
             async Task<BackupReport> BackUpAsync()
             {
@@ -91,7 +112,9 @@ internal static class BackupCommand
     public static async Task<string> FindAsync(AdminCall call, BackupCatalog catalog, string? name)
     {
         var names = await catalog.NamesWithDoubtsAsync(call.Cancellation);
-        if (name is not null && (names.Contains(name) || await catalog.HasAsync(name, call.Cancellation))) return name;
+        if (name is not null && PointCatalog.Parse(name).Backup is var own
+            && (names.Contains(own) || await catalog.HasAsync(own, call.Cancellation)))
+            return name;
         if (names.Count == 0) throw new FailedException("there is no backup in the target");
         if (name is not null) throw new UsageException($"no backup {name} is in the target: see --list");
         if (await catalog.NewestAsync(backup => !backup.IsInDoubt, call.Cancellation) is { } usable) return usable.Name;
@@ -105,7 +128,7 @@ internal static class BackupCommand
         ? "the backup is a salvage of one node: it may lack any record, and may hold keys that were deleted since"
         : $"the backup is incomplete: it may lack {(backup.IsInDoubt ? Shortfall.TextOf(backup.Doubts) : "acknowledged writes")}";
 
-    private static async Task<int> ListAsync(AdminCall call, BackupCatalog catalog)
+    private static async Task<int> ListAsync(AdminCall call, BackupCatalog catalog, PointCatalog points)
     {
         var (all, bad) = (new List<(string Name, Manifest Backup)>(), 0);
         foreach (var name in await catalog.NamesWithDoubtsAsync(call.Cancellation))
@@ -121,10 +144,20 @@ internal static class BackupCommand
                 bad++;
             }
         }
+        var runs = await BackupFollowing.RunsAsync(points, all, onDamage: () => bad++);
         var status = bad == 0 ? ExitCodes.Done : ExitCodes.Failed;
         if (call.IsJson)
         {
-            foreach (var (name, backup) in all) JsonLine.Print(json => Write(json, name, backup));
+            foreach (var (name, backup) in all)
+            {
+                JsonLine.Print(json =>
+                {
+                    Write(json, name, backup);
+                    if (runs.Find(run => run.Backup == name) is not { } run) return;
+                    json.WriteNumber("points", run.Points);
+                    json.WriteString("lastPoint", run.Until);
+                });
+            }
             return status;
         }
         if (all.Count == 0)
@@ -136,6 +169,7 @@ internal static class BackupCommand
         foreach (var (name, backup) in all)
             table.Add(name, backup.Cluster, $"{backup.Began:yyyy-MM-dd HH:mm:ss}Z", $"{backup.Records}", Human.Bytes(backup.Bytes), string.Join(", ", backup.Missing), StateOf(backup));
         Tables.Print(table);
+        foreach (var line in BackupFollowing.LinesOf(runs)) Console.Out.WriteLine(TerminalText.Line(line));
         return status;
     }
 
@@ -147,9 +181,11 @@ internal static class BackupCommand
         _ => "complete",
     };
 
-    private static async Task<int> VerifyAsync(AdminCall call, BackupCatalog catalog, string name)
+    private static async Task<int> VerifyAsync(AdminCall call, BackupCatalog catalog, PointCatalog points, string given)
     {
+        var name = PointCatalog.Parse(given).Backup;
         var backup = await catalog.ReadAsync(name, call.Cancellation);
+        var (count, damage) = await points.CheckAsync(backup);
         IReadOnlyList<(ManifestPart Part, string Reason)> bad;
         await using (var progress = new BackupProgressLine()) bad = await catalog.CheckAsync(backup, progress, call.Cancellation);
         if (call.IsJson)
@@ -160,6 +196,8 @@ internal static class BackupCommand
                 json.WriteStartArray("damaged");
                 foreach (var (part, _) in bad) json.WriteStringValue(part.Hash);
                 json.WriteEndArray();
+                if (count > 0) json.WriteNumber("points", count);
+                if (damage is not null) json.WriteString("damagedPoint", damage);
             });
         }
         else
@@ -167,8 +205,10 @@ internal static class BackupCommand
             foreach (var (part, reason) in bad) Console.Out.WriteLine($"part {part.Hash} of partition {part.Partition}: {reason}");
             if (backup.MayLackWrites) Console.Out.WriteLine(TerminalText.Line(Incomplete(backup)));
             Console.Out.WriteLine(bad.Count == 0 ? $"backup {name} is undamaged: {backup.Records} records, {Human.Bytes(backup.Bytes)}" : $"backup {name} is damaged: make a new backup");
+            if (damage is not null) Console.Out.WriteLine(TerminalText.Line($"{damage}; no later point can be used: restart the follower"));
+            else if (count > 0) Console.Out.WriteLine($"its points are undamaged, up to {PointCatalog.NameOf(name, count)}");
         }
-        return bad.Count == 0 ? ExitCodes.Done : 1;
+        return bad.Count == 0 && damage is null ? ExitCodes.Done : 1;
     }
 
     private static void Print(BackupReport report)

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Dynamo.Backup;
 using Dynamo.Backup.Format;
+using Dynamo.Backup.Points;
 using Dynamo.Backup.Restore;
 using Dynamo.Backup.Targets;
 using Dynamo.Cli.Options;
@@ -20,11 +21,11 @@ internal static class RestoreCommand
     {
         var target = BackupCommand.Target();
         var name = BackupCommand.Name(
-            "The backup's name. Default: one of this cluster, or else of any. A backup with records is preferred, "
+            "The name of a backup or a point. Default: one of this cluster, or else of any. A backup with records is preferred, "
             + "then one that the cluster owns, then the newest. --dry-run names the choice.");
         var at = new Option<string?>("--at")
         {
-            Description = "Take the last complete backup that has ended by this time, such as 2030-01-31T09:30Z.",
+            Description = "Take the last complete backup or point that has ended by this time, such as 2030-01-31T09:30Z.",
         };
         var merge = CommandLine.Flag("--merge", "Merge into a non-empty cluster. Keys deleted since the backup may reappear.");
         var bucket = new Option<string?>("--bucket") { Description = "Bring back this bucket's deleted keys. Live keys stay." };
@@ -54,8 +55,8 @@ internal static class RestoreCommand
             var (contact, cluster) = await call.FindFormedAsync();
             if (call.Get(name) is null)
             {
-                var choice = await BackupChoice.ReadAsync(catalog, cluster.Name, call.Cancellation);
-                backup = call.Get(at) is { } time ? choice.RoundedDown(at.Name, time) : choice.Newest;
+                var choice = await BackupChoice.ReadAsync(files, cluster.Name, call.Cancellation);
+                backup = await (call.Get(at) is { } time ? choice.RoundDownAsync(at.Name, time) : choice.NewestAsync());
             }
             options = options with
             {
@@ -71,7 +72,7 @@ internal static class RestoreCommand
             }
             foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
             if (call.IsJson) PrintJson(report, options.IsDryRun);
-            else Print(report, options.IsDryRun, saysTime: call.Get(at) is not null);
+            else Print(report, options.IsDryRun, saysTime: call.Get(at) is not null || report.Backup.Point is not null);
             ClusterRestore.RequireNoneSkipped(report);
             return ExitCodes.Done;
         });
@@ -81,7 +82,7 @@ internal static class RestoreCommand
     {
         foreach (var line in RestoreText.Lines(report, isDryRun)) Console.Out.WriteLine(TerminalText.Line(line));
         if (saysTime && !report.Backup.MayLackWrites)
-            Console.Out.WriteLine($"the backup has every write from before {DefaultBackup.TextOf(report.Backup.Began)}");
+            Console.Out.WriteLine($"the backup has every write from before {Timeline.TextOf(report.Backup.Began)}");
     }
 
     private static void PrintJson(RestoreReport report, bool isDryRun) => JsonLine.Print(json =>

@@ -46,6 +46,7 @@ internal static class StatusCommand
         foreach (var feed in picture.Feeds ?? []) Console.Out.WriteLine(FeedStatus.Of(feed));
         foreach (var index in picture.Indexes) Console.Out.WriteLine(IndexCommands.LineOf(index, picture.IndexNotes));
         if (picture.BackupAge is { } age) Console.Out.WriteLine($"last complete backup: {Human.Duration(age)} ago");
+        if (picture.PointAge is { } pointAge) Console.Out.WriteLine($"last announced point: {Human.Duration(pointAge)} ago");
         if (ring.PartitionCount == 0) Console.Out.WriteLine("no ring yet: the nodes wait for a cluster");
         if (Changes.All(picture.Cluster) is { Length: > 0 } staged)
             Console.Out.WriteLine($"staged: {staged}; {Changes.Next(picture.Cluster)}");

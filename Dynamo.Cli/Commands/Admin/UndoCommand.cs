@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text;
-using Dynamo.Backup;
+using Dynamo.Backup.Points;
 using Dynamo.Backup.Restore;
 using Dynamo.Backup.Targets;
 using Dynamo.Backup.Undo;
@@ -23,16 +23,16 @@ internal static class UndoCommand
         var prefix = new Option<string?>("--prefix") { Description = "Only keys that begin with this text." };
         var from = new Option<string>("--from")
         {
-            Description = "A backup's name, or a time before the mistake, such as 2030-01-31T09:30Z. It is rounded down to a backup.",
+            Description = "A time before the mistake, such as 2030-01-31T09:30Z, which is rounded down to a backup or a point. Or the name of one.",
             Required = true,
         };
         var until = new Option<string>("--until")
         {
-            Description = "A backup's name, or a time after the mistake. It is rounded up to a backup.",
+            Description = "A time after the mistake, which is rounded up to a backup or a point. Or the name of one.",
             Required = true,
         };
         var yes = CommandLine.Flag("--yes", "Make the changes. Without it, the command only prints them, and exits 2.");
-        const string description = "Gives the keys that changed between two backups their earlier values, "
+        const string description = "Gives the keys that changed between two backups or points their earlier values, "
             + "unless they have changed again. See docs/operate/undo.md.";
         return AdminCall.Make(new Command("undo", description) { target, bucket, prefix, from, until, yes }, async call =>
         {
@@ -45,8 +45,9 @@ internal static class UndoCommand
             if (keys.WhyInvalid() is { } invalid) throw new UsageException(invalid);
             using var files = BackupTargets.Open(call.Get(target)!);
             var (contact, cluster) = await call.FindFormedAsync();
-            var choice = await BackupChoice.ReadAsync(new BackupCatalog(files), cluster.Name, call.Cancellation);
-            var (earlier, later) = (choice.RoundedDown(from.Name, call.Get(from)!), choice.RoundedUp(until.Name, call.Get(until)!));
+            var choice = await BackupChoice.ReadAsync(files, cluster.Name, call.Cancellation);
+            var earlier = await choice.RoundDownAsync(from.Name, call.Get(from)!);
+            var later = await choice.RoundUpAsync(until.Name, call.Get(until)!);
             UndoReport report;
             await using (var progress = new BackupProgressLine())
             {
@@ -61,8 +62,8 @@ internal static class UndoCommand
 
     private static IEnumerable<string> LinesOf(UndoReport report, bool isDryRun)
     {
-        yield return $"from  {DefaultBackup.TextOf(report.From.Began)}, backup {report.From.Name}";
-        yield return $"until {DefaultBackup.TextOf(report.Until.Began)}, backup {report.Until.Name}";
+        yield return $"from  {Timeline.TextOf(report.From.Began)}, backup {report.From.Name}";
+        yield return $"until {Timeline.TextOf(report.Until.Began)}, backup {report.Until.Name}";
         (UndoOutcome Outcome, string Text)[] rows =
         [
             (UndoOutcome.Reverted, isDryRun ? "would get earlier values" : "got earlier values"),

@@ -84,19 +84,21 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
     }
 
     /// <summary>A backup counts as a read that must see all earlier acknowledged writes, of every key that is not in doubt.</summary>
-    public IEnumerable<Violation> CheckContents()
+    public IEnumerable<Violation> CheckContents() => Check(workload, _made, Rule.BackupHolds);
+
+    public static IEnumerable<Violation> Check(Workload workload, List<MadeBackup> backups, Rule rule)
     {
-        var rules = new BackupRules(workload.History, workload.Site);
+        var rules = new BackupRules(workload.History, workload.Site, rule);
         foreach (var key in rules.Keys)
         {
-            foreach (var (i, made) in _made.Index().Where(backup => !backup.Item.Doubts(key.Stored)))
+            foreach (var (i, made) in backups.Index().Where(backup => !backup.Item.Doubts(key.Stored)))
             {
                 var found = new Outcome.Found(made.Records.GetValueOrDefault(key.Stored, VersionSet.Empty), 1);
                 // At time 0 no value has expired.
                 var fault = rules.WhyWrong(
                     key, made.Start, made.End, read => Values.Show(read, found.Values(0), found.Data(0).Select(DynamoData.Of)));
                 if (fault is not null)
-                    yield return new(Rule.BackupHolds, $"backup {i + 1} without [{string.Join(' ', made.Manifest.Missing)}], {fault}");
+                    yield return new(rule, $"backup {i + 1} without [{string.Join(' ', made.Manifest.Missing)}], {fault}");
             }
         }
     }
@@ -169,7 +171,7 @@ internal sealed record MadeBackup(string Name, Manifest Manifest, double Start, 
     /// <summary>Leaves the times at 0.</summary>
     public static async Task<MadeBackup> ReadAsync(MemoryTarget target, string name)
     {
-        var backup = await new BackupCatalog(target).ReadAsync(name, default);
+        var backup = await new BackupCatalog(target).ReadAnyAsync(name, default);
         var records = new Dictionary<StorageKey, VersionSet>();
         await foreach (var (key, set) in new BackupRecords(target, backup, new()).ReadAsync(_ => { }, default))
             records[key] = records.GetValueOrDefault(key, VersionSet.Empty).Merge(set);

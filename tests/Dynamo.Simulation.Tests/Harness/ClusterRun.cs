@@ -34,6 +34,7 @@ internal sealed class ClusterRun
     private Fleet? _fleet;
     private OldVolume? _volume;
     private BackupOperator? _backups;
+    private PointOperator? _points;
     private RestoreOperator? _restores;
 
     private ClusterRun(int seed, Scenario kind)
@@ -151,7 +152,8 @@ internal sealed class ClusterRun
         _fleet = _scenario.IsFleet ? new(cluster, workload, Host.Buckets, cluster.Stream("fleet")) : null;
         _backups = _scenario.BacksUp ? new(cluster, workload, cluster.Stream("backups")) { Prunes = _scenario.Prunes } : null;
         _restores = _scenario.Restores ? new(cluster, workload, cluster.Stream("restores")) : null;
-        _running.AddRange(new[] { _fleet?.RunAsync(), _backups?.RunAsync(), _restores?.RunAsync() }.OfType<Task>());
+        _points = _scenario.StoresPoints ? new(cluster, workload) : null;
+        _running.AddRange(new[] { _fleet?.RunAsync(), _backups?.RunAsync(), _restores?.RunAsync(), _points?.RunAsync() }.OfType<Task>());
     }
 
     private IEnumerable<Violation> Reported() =>
@@ -187,6 +189,7 @@ internal sealed class ClusterRun
             .Select(text => new Violation(Rule.Convergence, text)));
         _found.AddRange(Survivors.SelectMany(site => site.Stores.ReportedLosses()));
         _found.AddRange(_restores?.Check() ?? []);
+        _found.AddRange(_points?.Check() ?? []);
         if (obstacles.Length == 0) JudgeApplications();
         _found.AddRange(_links?.Leaks() ?? []);
         if (_backups is null) return;

@@ -17,6 +17,8 @@ public sealed class RingChangeTests(ITestOutputHelper output) : Judging(output)
     [Theory]
     [InlineData("backups")]
     [InlineData("restores")]
+    [InlineData("points")]
+    [InlineData("points-of-all-keys")]
     public void Backups_and_restores_keep_their_promises_while_the_ring_changes(string scenario) =>
         AssertReached(scenario, r => r.RingChanges > 0);
 

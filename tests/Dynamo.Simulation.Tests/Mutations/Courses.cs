@@ -29,6 +29,11 @@ internal static class Courses
         ["BackupsSkipHints"] = new(Rule.BackupHolds, Five, BackUpHints),
         ["BackupsSkipTombstones"] = new(Rule.BackupHolds, Three, BackUpBesideMissedDelete),
         ["ReapingGoesOn"] = new(Rule.BackupHolds, Five with { Grace = TimeSpan.FromSeconds(4) }, UndoCourses.PauseBackupAfterItsHints),
+        ["PointsSkipHints"] = new(Rule.PointHolds, Five, FollowHints),
+        ["PointsEndEarly"] = new(Rule.PointHolds, Three, PointCourses.WriteOften),
+        ["BrokenLogsTrusted"] = new(Rule.PointHolds, Three, PointCourses.RestartAllNodes),
+        ["PointsKeepReapedKeys"] = new(Rule.PointHolds, Three with { Grace = TimeSpan.FromSeconds(4) }, PointCourses.ReapBetweenPoints),
+        ["CoverageUnchecked"] = new(Rule.PointHolds, Three, PointCourses.ReachOneNode),
         ["UndoIgnoresLiveValues"] = new(Rule.UndoHolds, Three, UndoCourses.UndoBesideLaterWrites),
         ["UndoKeepsNewKeys"] = new(Rule.UndoHolds, Three, UndoCourses.UndoBesideLaterWrites),
         ["PRIgnored"] = new(Rule.StrictQuorums, Three with { Shape = Five.Shape }, run => AskFallbacksStrictly(run, Verb.Get)),
@@ -139,6 +144,12 @@ internal static class Courses
         var backups = new BackupOperator(run.Cluster, run.Workload, new Random(1));
         Assert.Null(run.Await(backups.TryBackUpAsync(run.Nodes)));
         return backups.CheckContents();
+    }
+
+    private static IEnumerable<Violation> FollowHints(ScriptedRun run)
+    {
+        WriteOnlyHints(run);
+        return PointCourses.Follow(run, _ => { });
     }
 
     private static IEnumerable<Violation> BackUpBesideMissedDelete(ScriptedRun run)

@@ -1,5 +1,7 @@
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
@@ -10,8 +12,10 @@ internal sealed class BackupMutations(SimProcess process)
 {
     public const string BackupProcess = "backup";
     public const string RestoreProcess = "restore";
+    public const string FollowerProcess = "follower";
     private RingVersion? _firstRing;
     private ReadAnswers? _firstRead;
+    private ulong? _log;
 
     public object Apply(WireMutation mutation, object message) => (mutation, process.Name, message) switch
     {
@@ -22,10 +26,27 @@ internal sealed class BackupMutations(SimProcess process)
         {
             State = directory.State with { Header = directory.State.Header with { Level = FeatureLevel.V0150 } },
         },
-        (WireMutation.UndoIgnoresLiveValues, RestoreProcess, ReadAnswers read) => new ReadAnswers(
-        [
-            .. read.Answers.Zip((_firstRead ??= read).Answers, (now, then) => now with { Set = new(now.Set!.Clock, then.Set!.Siblings) }),
-        ]),
+        (WireMutation.PointsSkipHints, FollowerProcess, HintsHeld held) => held with { Hints = [] },
+        (WireMutation.PointsEndEarly, FollowerProcess, ReapingHeld held) => held with { MaxSkewMs = -1000 },
+        (WireMutation.BrokenLogsTrusted, _, LogKeys keys) => keys with { Id = _log ??= keys.Id },
+        (WireMutation.BrokenLogsTrusted, _, TakePoint point) when point.Since.Log != _log =>
+            point with { Since = new(_log!.Value, long.MaxValue) },
+        (WireMutation.PointsKeepReapedKeys, FollowerProcess, ChangedKeys changed) =>
+            new ChangedKeys([.. changed.Keys.Where(key => !StoredAnywhere(key).IsEmpty)]),
+        (WireMutation.CoverageUnchecked, FollowerProcess, SnapshotCoverage reply) =>
+            reply with { Coverage = reply.Coverage with { MinCopies = 3 } },
+        (WireMutation.CoverageUnchecked, FollowerProcess, ClusterDirectory directory) => directory with
+        {
+            State = directory.State with { BucketTable = ClusterState.Empty.BucketTable },
+            Defaults = directory.Defaults with { Quorum = directory.Defaults.Quorum with { W = 3 } },
+        },
+        (WireMutation.UndoIgnoresLiveValues, RestoreProcess, ReadAnswers read) => _firstRead ??= read,
+        (WireMutation.UndoIgnoresLiveValues, _, WriteBatch writes) => writes with
+        {
+            Items = [.. writes.Items.Select(item => item.Cause == WriteCause.Transfer
+                ? item with { Set = new(item.Set.Clock.Join(StoredAnywhere(item.Key).Clock), item.Set.Siblings) }
+                : item)],
+        },
         (WireMutation.UndoKeepsNewKeys, _, WriteBatch writes) => writes with
         {
             Items = [.. writes.Items.Select(item =>
@@ -51,6 +72,9 @@ internal sealed class BackupMutations(SimProcess process)
 
     // In a rebuilt cluster, the name of the process has a prefix.
     private bool IsRestore => process.Name.EndsWith(RestoreProcess, StringComparison.Ordinal);
+
+    private static VersionSet StoredAnywhere(StorageKey key) => SimWorld.Current!.Cluster!.Members
+        .Aggregate(VersionSet.Empty, (all, node) => all.Merge(node.Engine!.Read(new RecordKey(key)).Versions));
 
     // Only the tombstone of an expiry has no write id.
     private static ReadAnswer WithExpiryAsWrite(ReadAnswer answer)

@@ -455,6 +455,21 @@ public enum WireMutation
     /// <summary>Nodes reap tombstones while a backup reads hints.</summary>
     ReapingGoesOn,
 
+    /// <summary>A point has no hints.</summary>
+    PointsSkipHints,
+
+    /// <summary>A point claims an end before its snapshots.</summary>
+    PointsEndEarly,
+
+    /// <summary>A node lists the keys since its restart as all that have changed.</summary>
+    BrokenLogsTrusted,
+
+    /// <summary>A point leaves out the changed keys that no snapshot has.</summary>
+    PointsKeepReapedKeys,
+
+    /// <summary>A point is stored from any one replica.</summary>
+    CoverageUnchecked,
+
     /// <summary>An undo does not see the writes that have followed its dry run, and replaces them.</summary>
     UndoIgnoresLiveValues,
 
