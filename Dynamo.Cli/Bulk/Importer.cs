@@ -12,6 +12,9 @@ namespace Dynamo.Cli.Bulk;
 /// </param>
 internal sealed class Importer(Func<KeyRecord, Action, Task<bool>> store, int inFlight, int maxErrors)
 {
+    // A record that only its own request has rejected held up none behind it.
+    private bool _hasLateRejection;
+
     public ClientClock Clock { get; init; } = ClientClock.Real;
 
     /// <summary>How long a record is retried during an overload or outage.</summary>
@@ -75,7 +78,9 @@ internal sealed class Importer(Func<KeyRecord, Action, Task<bool>> store, int in
 
     private void StopAtMaxErrors()
     {
-        if (Failed >= maxErrors) throw new InvalidDataException($"{Failed} records failed (--max-errors)");
+        if (Failed < maxErrors) return;
+        var overrun = _hasLateRejection ? "; later records were on their way, and may be stored too" : "";
+        throw new InvalidDataException($"{Failed} records failed (--max-errors){overrun}");
     }
 
     private DynamoException? Check(Row row)
@@ -110,6 +115,7 @@ internal sealed class Importer(Func<KeyRecord, Action, Task<bool>> store, int in
         if (outcome.Rejection is { } rejection)
         {
             Failed++;
+            _hasLateRejection |= Check(row) is null;
             warn($"{row.Place}: {rejection.Message}");
         }
         else if (write.IsExpired)
