@@ -58,6 +58,11 @@ public sealed partial class DynamoClient
         ArgumentNullException.ThrowIfNull(token);
         var page = await ReadItemsAsync(query, token, settings, cancellation).ConfigureAwait(false);
         if (token != "" || query.BoundsAreText || !query.HasBounds) return page;
+        if (page.Items is [] && (query.IsCount || query.Filter is not null))
+        {
+            await QueryPageAsync(query with { Limit = 1, IsCount = false, Filter = null }, token, settings, cancellation).ConfigureAwait(false);
+            return page;
+        }
         // A bound in another encoding may also select nothing.
         var stored = page.Items is [var first, ..]
             ? first.Sort

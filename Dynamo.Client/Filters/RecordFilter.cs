@@ -1,5 +1,4 @@
 using Dynamo.Core.Filters;
-using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Filters;
 
@@ -36,7 +35,7 @@ internal sealed record RecordFilter(ValueFilter Values)
         FieldCondition.Parse(text, out var violation) ?? throw DynamoBadRequestException.Of(violation!);
 
     private static string Checked(string path) =>
-        JsonFields.ValidatePath(path, "sum", "a summed field") is { } bad ? throw DynamoBadRequestException.Of(bad) : path;
+        FieldCondition.ValidatePath(path, "sum", "a summed field") is { } bad ? throw DynamoBadRequestException.Of(bad) : path;
 
     private static DynamoFormatException Failure(DynamoKey key, GetResult record, string fault) =>
         new($"the record {key} cannot be judged: {fault}", record.Context);

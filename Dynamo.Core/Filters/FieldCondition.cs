@@ -1,11 +1,12 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Indexes;
 
 namespace Dynamo.Core.Filters;
 
 /// <summary>A condition on a field of a stored value, such as units>0 (docs/use/totals.md).</summary>
-internal sealed class FieldCondition
+internal sealed partial class FieldCondition
 {
     private const string Field = "where";
     private const string Signs = "=!<>";
@@ -25,6 +26,9 @@ internal sealed class FieldCondition
             if (FieldTerms.EncodeSort(type, operand) is { } encoded) _bound = (type, encoded);
     }
 
+    [GeneratedRegex(" (and|or|&&) [^ ]+ ?[=!<>]", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Conjunction { get; }
+
     private bool IsEquality => _operator is "=" or "!=";
 
     /// <returns>Null: the text is no condition, and the violation says why.</returns>
@@ -32,13 +36,19 @@ internal sealed class FieldCondition
     {
         var start = text.AsSpan().IndexOfAny(Signs) is >= 0 and var at ? at : text.Length;
         var rest = text[start..].AsSpan().TrimStart(Signs).ToString();
-        var (path, sign, operand) = (text[..start].Trim(), text[start..^rest.Length], rest.Trim());
+        var (path, sign, operand) = (text[..start].Trim(' '), text[start..^rest.Length], rest.Trim(' '));
         var condition = new FieldCondition(path, sign, operand);
         violation = !Operators.Contains(sign)
             ? new($"a condition is a field, one of {string.Join(' ', Operators)} and a value, such as units>0 (got '{text}')", Field)
-            : JsonFields.ValidatePath(path, Field, "the field of a condition") ?? condition.ValidateOperand(operand);
+            : ValidatePath(path, Field, "the field of a condition") ?? condition.ValidateOperand(operand);
         return violation is null ? condition : null;
     }
+
+    /// <summary>Also refuses the syntax of other tools, which would name a field that no record has.</summary>
+    public static Violation? ValidatePath(string path, string field, string subject) =>
+        path is ['"' or '\'', ..] or ['-', '-', ..] or [.., '~'] || path.Contains(',', StringComparison.Ordinal)
+            ? new($"{subject} must be one name without quotes, such as units (got '{path}')", field)
+            : JsonFields.ValidatePath(path, field, subject);
 
     /// <returns>Whether the condition holds. With a fault, that cannot be judged.</returns>
     public (bool Holds, string? Fault) Judge(JsonElement value)
@@ -56,6 +66,7 @@ internal sealed class FieldCondition
     private Violation? ValidateOperand(string operand) => operand switch
     {
         ['"', .., '"'] or ['\'', .., '\''] => new($"write the value of a condition without quotes (got {operand})", Field),
+        _ when Conjunction.IsMatch(operand) => new($"give each condition by itself: all must hold (got '{operand}')", Field),
         _ when !IsEquality && _bound is null =>
             new($"{_path}{_operator} takes a number or {FieldTerms.Expected(IndexSortType.Time)} (got '{operand}')", Field),
         _ => null,

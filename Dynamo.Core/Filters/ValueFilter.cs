@@ -66,7 +66,11 @@ internal sealed class ValueFilter(FieldCondition[] conditions, string[] summedPa
             if (fields is []) continue;
             if (fields.Count > 1) return Verdict.Unknown($"{summedPaths[i]} has several values");
             summands[i] = NumberOf(fields[0]);
-            if (summands[i] is null) return Verdict.Unknown($"{summedPaths[i]} is not a number of at most 28 digits");
+            if (summands[i] is not null) continue;
+            var isEmpty = fields[0].ValueKind == JsonValueKind.String && fields[0].ValueEquals(""u8);
+            return Verdict.Unknown(summedPaths[i] + (isEmpty
+                ? $" is empty: leave such records out with the condition {summedPaths[i]}!="
+                : " is not a number of at most 28 digits"));
         }
         return new(summands);
     }

@@ -131,6 +131,12 @@ export class Bucket {
       yield { sort: item.sortParts ?? item.sortValue ?? item.sort, siblings: siblingsOf(item) };
   }
 
+  /** Counts the items of a query that meet the conditions in `where`, and sums the fields in `sum`, as decimal strings. */
+  async total(key, options) {
+    const { text } = await this.#send('GET', ['collections', key, 'total'], options);
+    return JSON.parse(text, (name, value, { source }) => (name === 'sum' && source) || value);
+  }
+
   /** Yields { key, sort, siblings } for each match in a declared index, through all pages. */
   async *find(index, term, options) {
     for await (const item of this.#items(['indexes', index], { ...options, term }))

@@ -1,4 +1,5 @@
 """A small AkkaDynamo client for JSON values, over HTTP. See samples/python-and-node.md."""
+import decimal
 import http.client
 import json
 import random
@@ -65,6 +66,11 @@ class Bucket:
         """Yields the sort key, decoded if there is a sort_type, and the siblings of each item, through all pages."""
         for item in self._items(["collections", key], options):
             yield item.get("sortParts") or item.get("sortValue") or item["sort"], _siblings(item)
+
+    def total(self, key, **options):
+        """Counts the items of a query that meet the conditions in `where`, and sums the fields in `sum`, as decimals."""
+        with self._send("GET", ["collections", key, "total"], options) as response:
+            return json.load(response, parse_float=decimal.Decimal)
 
     def find(self, index, term, **options):
         """Yields (key, sort key, siblings) for each match in a declared index, through all pages."""

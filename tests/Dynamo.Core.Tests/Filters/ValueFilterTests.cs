@@ -45,6 +45,9 @@ public sealed class ValueFilterTests
     [InlineData("=1", "1 to 256 bytes")]
     [InlineData("$.a=1", "joined by dots")]
     [InlineData("a='x'", "without quotes")]
+    [InlineData("'a'=1", "one name without quotes")]
+    [InlineData("a~=1", "one name without quotes")]
+    [InlineData("a=1 AND b=2", "each condition by itself")]
     [InlineData("a>x", "takes a number or an ISO 8601 time")]
     public void A_mistyped_condition_is_refused(string text, string said)
     {
@@ -66,6 +69,7 @@ public sealed class ValueFilterTests
     [Theory]
     [InlineData("{'a':[1,2]}", "a has several values")]
     [InlineData("{'a':'1,5'}", "a is not a number of at most 28 digits")]
+    [InlineData("{'a':''}", "a is empty: leave such records out with the condition a!=")]
     [InlineData("{'a':1e40}", "a is not a number of at most 28 digits")]
     [InlineData("{'a':7e28}", "the sum of a outgrows 28 digits")]
     public void A_sum_is_never_guessed(string value, string fault)
