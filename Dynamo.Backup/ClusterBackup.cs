@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Nodes;
-using Dynamo.Backup.Points;
 using Dynamo.Backup.Targets;
 using Dynamo.Client;
 using Dynamo.Client.Admin;

@@ -60,7 +60,8 @@ public sealed partial class DynamoClient
         if (token != "" || query.BoundsAreText || !query.HasBounds) return page;
         if (page.Items is [] && (query.IsCount || query.Filter is not null))
         {
-            await QueryPageAsync(query with { Limit = 1, IsCount = false, Filter = null }, token, settings, cancellation).ConfigureAwait(false);
+            await QueryPageAsync(query with { Limit = 1, IsCount = false, Filter = null }, token, settings, cancellation)
+                .ConfigureAwait(false);
             return page;
         }
         // A bound in another encoding may also select nothing.

@@ -115,7 +115,7 @@ internal sealed class SnapshotActor(
         if (changed is null)
         {
             records.Dispose();
-            throw new StoreException("it is damaged or refilling, or no longer knows all keys that have changed");
+            throw new StoreException("it no longer knows all keys that have changed, as after a restart or a refill");
         }
         var coverage = ReplicaCoverage.Of(_view, defaults) with { Lost = losses.PartitionsOf(_view.Ring.PartitionCount) };
         _points[asked.Id] = new(records, changed, coverage);

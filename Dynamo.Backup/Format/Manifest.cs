@@ -50,15 +50,20 @@ internal sealed record BackupSpan(DateTimeOffset Began, DateTimeOffset Ended);
 /// <param name="IntervalMs">The follower's time from one point to the next.</param>
 internal sealed record SavedRun(string Id, long IntervalMs)
 {
-    /// <summary>A time that is further from the run's nearest point lies in a gap.</summary>
+    /// <summary>A time that is further from the run's first or last point, towards another backup, lies in a gap.</summary>
     [JsonIgnore]
-    public TimeSpan MaxDistance => TimeSpan.FromMinutes(1) + (3 * TimeSpan.FromMilliseconds(Math.Clamp(IntervalMs, 0, int.MaxValue)));
+    public TimeSpan Margin => 3 * TimeSpan.FromMilliseconds(Math.Clamp(IntervalMs, 0, int.MaxValue));
+
+    /// <summary>A run ends if it has stored no point for so long.</summary>
+    [JsonIgnore]
+    public TimeSpan MaxDistance => TimeSpan.FromMinutes(1) + Margin;
 }
 
 /// <summary>The place of a point in its run.</summary>
 /// <param name="Number">From 1.</param>
 /// <param name="Previous">The name of the manifest in the point before, or the run's id in the first.</param>
-internal sealed record SavedPoint(long Number, string Previous);
+/// <param name="Changes">The records in the deltas of this point and all earlier ones.</param>
+internal sealed record SavedPoint(long Number, string Previous, long Changes);
 
 /// <summary>A declared index.</summary>
 internal sealed record SavedIndex(string Bucket, string Name, string Declaration);
@@ -233,7 +238,8 @@ public sealed record Manifest(
             if (backup.Grants?.Any(grant => grant is null) == true) throw new FormatException("a grant is null");
             if (backup.OtherIndexSites?.Any(site => site is null) == true) throw new FormatException("a site is null");
             // The id is a part of file names.
-            if (backup.Run is { } run && !TargetLayout.PointFile.IsMatch(TargetLayout.PointFileOf(run, 1))) throw new FormatException("invalid run");
+            if (backup.Run is { } run && !TargetLayout.PointFile.IsMatch(TargetLayout.PointFileOf(run, 1)))
+                throw new FormatException("invalid run");
             return backup.Founding >= 0 ? backup : throw new FormatException("negative founding id");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)

@@ -34,7 +34,8 @@ internal sealed class ClusterStores : IDisposable
 
     /// <param name="only">The nodes to read. All others count as lost from the start. Null: all are read.</param>
     public ClusterStores(
-        NodeQuestions nodes, ClusterDirectory cluster, TimeSpan timeout, CancellationToken cancellation, IReadOnlyCollection<NodeId>? only = null)
+        NodeQuestions nodes, ClusterDirectory cluster, TimeSpan timeout, CancellationToken cancellation,
+        IReadOnlyCollection<NodeId>? only = null)
     {
         Cluster = cluster;
         (_nodes, _timeout, _cancellation) = (nodes, timeout, cancellation);
@@ -163,7 +164,8 @@ internal sealed class ClusterStores : IDisposable
         where T : class, IWireMessage
     {
         foreach (var node in Cluster.State.Present.Where(member => !IsLost(member.Id)))
-            if ((await DynamoResult.OfAsync(_nodes.AskGossiperAsync<T>(node.Address, announcement, _timeout, _cancellation))).IsDone) return true;
+            if ((await DynamoResult.OfAsync(_nodes.AskGossiperAsync<T>(node.Address, announcement, _timeout, _cancellation))).IsDone)
+                return true;
         return false;
     }
 
@@ -190,7 +192,8 @@ internal sealed class ClusterStores : IDisposable
         _holdsReaping = false;
         if (_held is []) return null;
         var endMs = _held.Max(node => node.ClusterMs + node.MaxSkewMs) + (long)Math.Ceiling((_nodes.Now - _heldAt).TotalMilliseconds);
-        return new(DateTimeOffset.FromUnixTimeMilliseconds(_held.Min(node => node.ClusterMs)), DateTimeOffset.FromUnixTimeMilliseconds(endMs));
+        return new(DateTimeOffset.FromUnixTimeMilliseconds(_held.Min(node => node.ClusterMs)),
+            DateTimeOffset.FromUnixTimeMilliseconds(endMs));
     }
 
     // Ends as cancelled.

@@ -37,13 +37,14 @@ internal sealed class FoldedPoints(TempPart records, TempPart hints) : IDisposab
 
         async Task<FoldedPoints> FoldFilesAsync(long first, long count)
         {
-            var opening = Enumerable.Range(0, (int)count).Select(i => PointFile.OpenAsync(target, last.Run, first + i, cancellation)).ToArray();
+            var opening = Enumerable.Range(0, (int)count)
+                .Select(i => PointFile.OpenAsync(target, last.Run, first + i, cancellation)).ToArray();
             try
             {
                 var points = await Task.WhenAll(opening);
                 foreach (var point in points)
                 {
-                    var (number, named) = point.Manifest.Point!;
+                    var (number, named, _) = point.Manifest.Point!;
                     if (named != previous || (number == last.Point.Number && point.Manifest.Span != last.Span))
                         throw PointFile.Damage(number, "it does not follow the point before it, or was replaced");
                     previous = point.ManifestName;

@@ -29,8 +29,16 @@ internal sealed class PointCatalog(IBackupTarget target, CancellationToken cance
         if (backup.Run is not { } run) return 0;
         var last = (await ListAsync())[run.Id].DefaultIfEmpty().Max();
         // A listing may lag.
-        while (await target.InspectAsync(TargetLayout.Points, TargetLayout.PointFileOf(run, last + 1), cancellation) is not null) last++;
+        while (await HasAsync(run, last + 1)) last++;
         return last;
+    }
+
+    /// <exception cref="MalformedBytesException">A point before the last is missing.</exception>
+    public async Task RequireNoneMissingAsync(SavedRun run, long last)
+    {
+        var listed = (await ListAsync())[run.Id].ToHashSet();
+        for (var number = 1L; number < last; number++)
+            if (!listed.Contains(number) && !await HasAsync(run, number)) throw PointFile.Damage(number, "it is missing");
     }
 
     /// <summary>A point's settings and times, with the parts of its backup. The number 0 stands for the backup.</summary>
@@ -38,7 +46,8 @@ internal sealed class PointCatalog(IBackupTarget target, CancellationToken cance
     public async Task<Manifest> ReadAsync(Manifest backup, long number)
     {
         if (number == 0) return backup;
-        using var point = await PointFile.OpenAsync(target, backup.Run ?? throw PointFile.Damage(number, "it is missing"), number, cancellation);
+        using var point = await PointFile.OpenAsync(
+            target, backup.Run ?? throw PointFile.Damage(number, "it is missing"), number, cancellation);
         return point.Manifest with { Partitions = backup.Partitions, Parts = backup.Parts };
     }
 
@@ -73,6 +82,9 @@ internal sealed class PointCatalog(IBackupTarget target, CancellationToken cance
         }, cancellation);
         return files.Length;
     }
+
+    private async Task<bool> HasAsync(SavedRun run, long number) =>
+        await target.InspectAsync(TargetLayout.Points, TargetLayout.PointFileOf(run, number), cancellation) is not null;
 
     private async Task<ILookup<string, long>> ListAsync() => _listed ??= (await target.ListAsync(TargetLayout.Points, cancellation)).Keys
         .Select(file => TargetLayout.PointFile.Match(file)).Where(file => file.Success)

@@ -38,7 +38,8 @@ internal sealed class PointFile(ZipArchive zip, string manifestName, Manifest ma
                 Add(written, $"{PointDelta.Records}", records.Open(), CompressionLevel.NoCompression);
                 Add(written, $"{PointDelta.Hints}", hints.Open(), CompressionLevel.NoCompression);
             }
-            await target.StoreAsync(TargetLayout.Points, TargetLayout.PointFileOf(settings.Run!, settings.Point!.Number), file, cancellation);
+            await target.StoreAsync(
+                TargetLayout.Points, TargetLayout.PointFileOf(settings.Run!, settings.Point!.Number), file, cancellation);
             return name;
         });
 
@@ -92,7 +93,8 @@ internal sealed class PointFile(ZipArchive zip, string manifestName, Manifest ma
 
     private static (string Name, Manifest Manifest) ManifestIn(ZipArchive opened)
     {
-        if (opened.Entries is not [{ Length: <= MaxManifestBytes and >= 0 } entry, _, _] || !entry.Name.EndsWith(Ending, StringComparison.Ordinal))
+        if (opened.Entries is not [{ Length: <= MaxManifestBytes and >= 0 } entry, _, _]
+            || !entry.Name.EndsWith(Ending, StringComparison.Ordinal))
             throw new MalformedBytesException("it has no manifest");
         using var stored = entry.Open();
         var (name, content) = (entry.Name[..^Ending.Length], new byte[entry.Length]);

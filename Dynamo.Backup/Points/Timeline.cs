@@ -19,7 +19,7 @@ internal sealed class Timeline(PointCatalog points, IEnumerable<NamedBackup> bac
     public async Task<string> EndedByAsync(DateTimeOffset time)
     {
         var (before, after) = await NeighboursAsync(span => span.Ended <= time);
-        return before is not null && before.IsNear(time - before.Span.Ended) ? before.Usable().Name : throw Gap(time, before, after);
+        return before is not null && before.IsNear(time - before.Span.Ended, after) ? before.Usable().Name : throw Gap(time, before, after);
     }
 
     /// <summary>The oldest backup or point that has every write from before a time.</summary>
@@ -28,7 +28,7 @@ internal sealed class Timeline(PointCatalog points, IEnumerable<NamedBackup> bac
     {
         var (before, after) = await NeighboursAsync(span => span.Began < time);
         _ = before?.Usable();
-        return after is not null && after.IsNear(after.Span.Began - time) ? after.Name : throw Gap(time, before, after);
+        return after is not null && after.IsNear(after.Span.Began - time, before) ? after.Name : throw Gap(time, before, after);
     }
 
     /// <summary>The newest point, if that is newer than a backup. Otherwise that backup.</summary>
@@ -50,11 +50,13 @@ internal sealed class Timeline(PointCatalog points, IEnumerable<NamedBackup> bac
         if (_backups is [])
         {
             throw new BackupException(
-                "no complete backup in the target records when it ended, so choose one by its name: see 'dynamo admin backup --list'");
+                "the target has no complete backup of the cluster that records when it ended, so choose one by its name: "
+                + "see 'dynamo admin backup --list'");
         }
         var all = new List<(Moment? Before, Moment? After)>();
         foreach (var backup in _backups) all.Add(await NeighboursAsync(backup, isBefore));
-        return (all.Select(run => run.Before).MaxBy(moment => moment?.Span.Began), all.Select(run => run.After).MinBy(moment => moment?.Span.Began));
+        return (all.Select(run => run.Before).MaxBy(moment => moment?.Span.Began),
+            all.Select(run => run.After).MinBy(moment => moment?.Span.Began));
     }
 
     // A binary search, which takes a point that it cannot read for a later one. Most runs lie wholly on one side.
@@ -68,7 +70,8 @@ internal sealed class Timeline(PointCatalog points, IEnumerable<NamedBackup> bac
         {
             try
             {
-                var point = before with { Name = PointCatalog.NameOf(run.Name, number), Span = (await points.ReadAsync(run.Backup, number)).Span! };
+                var manifest = await points.ReadAsync(run.Backup, number);
+                var point = before with { Name = PointCatalog.NameOf(run.Name, number), Span = manifest.Span! };
                 if (isBefore(point.Span)) (low, before) = (number, point);
                 else (high, after, damage) = (number, point, null);
             }
@@ -88,7 +91,8 @@ internal sealed class Timeline(PointCatalog points, IEnumerable<NamedBackup> bac
         public string? NextDamage { get; init; }
 
         // Nobody expects a plain backup to be close to a given time.
-        public bool IsNear(TimeSpan distance) => Run is null || NextDamage is not null || distance <= Run.MaxDistance;
+        public bool IsNear(TimeSpan distance, Moment? opposite) => Run is null || NextDamage is not null
+            || distance <= (opposite is null || opposite.Run == Run ? Run.MaxDistance : Run.Margin);
 
         public Moment Usable() => NextDamage is null ? this : throw new BackupException(
             $"the point after {Name} is damaged ({NextDamage}), and so no later one of its run can be used. "

@@ -34,7 +34,8 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
             progress, cancellation);
 
     // The points have all hints of their own time, so those of the backup are left out.
-    private async IAsyncEnumerable<BackupItem> ReadPointAsync(Action<long> progress, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<BackupItem> ReadPointAsync(
+        Action<long> progress, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var points = await FoldedPoints.ReadAsync(target, backup, cancellation);
         var chains = PartChain.Of(backup.Parts).Where(chain => chain.Top.Sources.Count > 0);

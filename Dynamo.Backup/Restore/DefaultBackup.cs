@@ -20,6 +20,8 @@ internal static class DefaultBackup
             + $"pass --backup {candidates[^1].Name}");
     }
 
+    public static bool HasRecords(Manifest backup) => backup.Records > 0 || backup.Point?.Changes > 0;
+
     /// <summary>The backups of the one cluster that could be meant.</summary>
     /// <inheritdoc cref="Choose" path="/*[not(self::summary)]"/>
     public static NamedBackup[] CandidatesOf(IReadOnlyList<NamedBackup> all, string cluster)
@@ -29,13 +31,15 @@ internal static class DefaultBackup
         if (candidates is []) throw new BackupException("there is no usable backup in the target: see 'dynamo admin backup --list'");
 
         // A scheduled job makes empty backups of a rebuilt cluster that still waits for its restore.
-        var owners = candidates.GroupBy(b => b.Backup.Owner).Where(own => own.Any(b => b.Backup.Records > 0)).ToArray();
+        var owners = candidates.GroupBy(b => b.Backup.Owner).Where(own => own.Any(b => HasRecords(b.Backup))).ToArray();
         if (owners.Length > 1)
         {
             var choices = owners.Select(own => own.LastOrDefault(b => !b.Backup.IsInDoubt, own.Last()))
-                .Select(b => $"{b.Name} of {b.Backup.Owner} with {Plural.Records(b.Backup.Records)}");
+                .Select(b => $"{b.Name} of {b.Backup.Owner} with {Plural.Records(b.Backup.Records)}"
+                    + (b.Backup.Point is { } point ? $" and {point.Changes} later changes" : ""));
             throw new BackupException(
-                $"the target has backups of several clusters, so choose one by its name, as with --backup. The newest are {string.Join("; ", choices)}");
+                "the target has backups of several clusters, so choose one by its name, as with --backup. "
+                + $"The newest are {string.Join("; ", choices)}");
         }
         return owners is [var only] ? [.. only] : candidates;
     }

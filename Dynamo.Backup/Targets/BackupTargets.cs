@@ -28,7 +28,8 @@ public static class BackupTargets
         target.OpenStoredAsync(TargetLayout.Parts, hash, cancellation);
 
     /// <exception cref="MalformedBytesException">The file is missing or archived.</exception>
-    internal static async Task<Stream> OpenStoredAsync(this IBackupTarget target, string folder, string name, CancellationToken cancellation)
+    internal static async Task<Stream> OpenStoredAsync(
+        this IBackupTarget target, string folder, string name, CancellationToken cancellation)
     {
         try
         {

@@ -159,7 +159,8 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
 #pragma warning restore CS0618
         return rule.Status == LifecycleRuleStatus.Enabled && !conditions.OfType<LifecycleTagPredicate>().Any()
             && (rule.Transitions ?? []).Any(t => t.StorageClass == S3StorageClass.Glacier || t.StorageClass == S3StorageClass.DeepArchive)
-            && new[] { TargetLayout.Parts, TargetLayout.Manifests, TargetLayout.Points }.Any(f => KeyOf(f, "").StartsWith(start, StringComparison.Ordinal));
+            && new[] { TargetLayout.Parts, TargetLayout.Manifests, TargetLayout.Points }
+                .Any(f => KeyOf(f, "").StartsWith(start, StringComparison.Ordinal));
     }
 
     /// <summary>With a range, the SDK does not take the ETag for an MD5. Our own hashes decide what is damaged.</summary>

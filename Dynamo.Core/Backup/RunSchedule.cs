@@ -20,9 +20,13 @@ internal sealed class RunSchedule(TimeSpan interval)
 
     /// <param name="hasNodeReturned">A node that the run lacks is complete again.</param>
     public bool IsDue(TimeSpan now, bool hasNodeReturned) => now >= _retryAt
-        && (_runBeganAt is null || _failedPoints >= FailuresOfEndedRun || now - _runBeganAt >= MaxAge || (hasNodeReturned && MayRenew(now)));
+        && (_runBeganAt is null || _failedPoints >= FailuresOfEndedRun || now - _runBeganAt >= MaxAge
+            || (hasNodeReturned && MayRenew(now)));
 
     public void NotePoint(bool isStored) => _failedPoints = isStored ? 0 : _failedPoints + 1;
+
+    /// <summary>The run can store no further point.</summary>
+    public void NoteEnd() => _failedPoints = FailuresOfEndedRun;
 
     public void NoteRun(TimeSpan now) => (_runBeganAt, _failedPoints, _backoff) = (now, 0, TimeSpan.Zero);
 

@@ -26,7 +26,7 @@ internal sealed partial class FieldCondition
             if (FieldTerms.EncodeSort(type, operand) is { } encoded) _bound = (type, encoded);
     }
 
-    [GeneratedRegex(" (and|or|&&) [^ ]+ ?[=!<>]", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(" (?:and|or|&&) [^ ]+ ?[=!<>]", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.NonBacktracking)]
     private static partial Regex Conjunction { get; }
 
     private bool IsEquality => _operator is "=" or "!=";

@@ -13,7 +13,8 @@ internal static class RouteRights
         return route switch
         {
             "getKey" or "batchGet" or "listKeys" or "queryCollection" or "watchBucket" or "findByIndex" or "listIndexes"
-                or "totalCollection" or "totalByIndex" or "getCounter" or "getSet" or "getRegister" or "getFlag" or "getMap" => Needs(AccessRight.Read),
+                or "totalCollection" or "totalByIndex"
+                or "getCounter" or "getSet" or "getRegister" or "getFlag" or "getMap" => Needs(AccessRight.Read),
             "putKey" or "deleteKey" or "deleteItems" or "batchPut"
                 or "updateCounter" or "updateSet" or "updateRegister" or "updateFlag" or "updateMap" =>
                     Needs(AccessRight.Write),

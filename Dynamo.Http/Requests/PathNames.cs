@@ -61,7 +61,8 @@ internal sealed record PathNames(string? Bucket, ReadOnlyMemory<byte>? Key)
     {
         // Routing would overlook a slash at the end, and serve another key.
         var isTotal = segments is ["", "buckets", _, "collections" or "indexes", _, "total"];
-        if (segments.Length > key + 1 && !isTotal) throw new ProblemException(404, "unexpected path segment after the key: encode a slash in a name as %2F", "key");
+        if (segments.Length > key + 1 && !isTotal)
+            throw new ProblemException(404, "unexpected path segment after the key: encode a slash in a name as %2F", "key");
         var bucketName = PercentText.Text(PercentText.Decode(segments[bucket], "bucket"), "bucket");
         if (StorageKey.WhyNotBucket(bucketName) is { } reason) throw new ProblemException(400, $"bucket: {reason}", "bucket", $"1 to {StorageKey.MaxBucketBytes} bytes");
         // A conditional expression would take null for empty bytes.

@@ -8,7 +8,7 @@ namespace Dynamo.Protocol;
 
 // What the follower of a cluster asks for its points (docs/decisions/backups.md#points). Nodes of 0.15.0 know none of it.
 
-/// <summary>Makes a store log its changed keys for ten more minutes; answered by <see cref="KeysLogged"/>, or <see cref="AdminRefused"/>.</summary>
+/// <summary>Makes a store log its changed keys for ten more minutes; answered by <see cref="KeysLogged"/>.</summary>
 /// <param name="Id">Random, and not 0.</param>
 internal sealed record LogKeys(ulong Id) : IWireMessage;
 

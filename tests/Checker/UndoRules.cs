@@ -11,7 +11,8 @@ public sealed class UndoRules(History history, double from, double until)
         foreach (var read in reads)
         {
             var kept = history.Operations
-                .Where(write => write is { IsWrite: true, IsOk: true } && write.Key == read.Key && (write.End < from || write.Start > until))
+                .Where(write => write is { IsWrite: true, IsOk: true } && write.Key == read.Key
+                    && (write.End < from || write.Start > until))
                 .MaxBy(write => write.Start);
             history.Tally.Judges(Rule.UndoHolds);
             if (!read.IsOk || !read.Shown.SequenceEqual(kept is { IsDelete: false } ? [kept.Number] : []))

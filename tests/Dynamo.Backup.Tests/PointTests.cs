@@ -84,6 +84,9 @@ public sealed class PointTests
         await Assert.ThrowsAsync<MalformedBytesException>(() => RecordsAsync(site, NameOfLast(run)));
         File.Delete(file);
         await Assert.ThrowsAsync<MalformedBytesException>(() => RecordsAsync(site, NameOfLast(run)));
+        var saved = (await new BackupCatalog(site.Target).ReadAsync(run.Backup!, default)).Run!;
+        await Assert.ThrowsAsync<MalformedBytesException>(
+            () => new PointCatalog(site.Target, default).RequireNoneMissingAsync(saved, run.Points));
         Assert.Single(await RecordsAsync(site, before));
     }
 
@@ -103,6 +106,53 @@ public sealed class PointTests
         Assert.Equal(second, await timeline.BegunFromAsync((await catalog.ReadAnyAsync(first, default)).Span!.Began.AddTicks(1)));
         var refusal = await Assert.ThrowsAsync<BackupException>(() => timeline.EndedByAsync(span.Ended.AddSeconds(91)));
         Assert.Contains($"The last before it is {second}", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_time_is_not_rounded_across_a_gap_between_runs()
+    {
+        await using var site = await Site.StartAsync();
+        using var run = await BeginRunAsync(site);
+        var catalog = new BackupCatalog(site.Target);
+        var backup = await catalog.ReadAsync(run.Backup!, default);
+        var end = (await catalog.ReadAnyAsync(NameOfLast(run), default)).Span!.Ended;
+        var next = backup with { Run = new(new('0', 32), 10_000), Span = new(end.AddSeconds(70), end.AddSeconds(71)) };
+        var timeline = new Timeline(new(site.Target, default), [(run.Backup!, backup), ("next", next)]);
+
+        Assert.Equal(NameOfLast(run), await timeline.EndedByAsync(end.AddSeconds(30)));
+        await Assert.ThrowsAsync<BackupException>(() => timeline.EndedByAsync(end.AddSeconds(35)));
+        await Assert.ThrowsAsync<BackupException>(() => timeline.BegunFromAsync(end.AddSeconds(35)));
+    }
+
+    [Fact]
+    public async Task A_failed_upload_ends_the_run_because_its_file_may_still_arrive()
+    {
+        await using var site = await Site.StartAsync();
+        var target = new MemoryTarget();
+        site.Target = target;
+        using var run = await BeginRunAsync(site);
+        target.Capacity = 0;
+        Assert.Equal("the target is full", await run.TryTakeAsync());
+        target.Capacity = long.MaxValue;
+
+        Assert.Equal("the target is full", await run.TryTakeAsync());
+        Assert.Equal((true, 1), (run.HasEnded, run.Points));
+    }
+
+    [Fact]
+    public async Task The_points_of_an_empty_backup_keep_a_restore_from_choosing_a_predecessor()
+    {
+        await using var site = await Site.StartAsync();
+        using var run = await BeginRunAsync(site);
+        await PointWithAsync(site, run, "a");
+        Assert.Null(await run.TryTakeAsync());
+        var point = await new BackupCatalog(site.Target).ReadAnyAsync(NameOfLast(run), default);
+        var plain = await site.BackUpAsync();
+        (string, Manifest)[] all = [(plain.Name, plain.Backup with { Founding = 1 }), (NameOfLast(run), point)];
+
+        var refusal = Assert.Throws<BackupException>(() => DefaultBackup.Choose(all, point.Cluster));
+
+        Assert.Contains(NameOfLast(run), refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -148,7 +198,8 @@ public sealed class PointTests
     {
         var backup = await new BackupCatalog(site.Target).ReadAnyAsync(name, default);
         return await new BackupRecords(site.Target, backup, new()).ReadAsync(_ => { }, default)
-            .Select(item => $"{item.Key} {item.Set.Clock} {string.Join(' ', item.Set.Siblings.Select(value => (value.Dot, value.Value.Length)))}")
+            .Select(item =>
+                $"{item.Key} {item.Set.Clock} {string.Join(' ', item.Set.Siblings.Select(value => (value.Dot, value.Value.Length)))}")
             .ToArrayAsync();
     }
 }

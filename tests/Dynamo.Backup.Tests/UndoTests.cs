@@ -112,7 +112,8 @@ public sealed class UndoTests
     [InlineData("wallets", "w", null, "shop", "the lines of the ledger of wallets/w")]
     [InlineData("wallets", "job", "fence", "wallets", "leases")]
     [InlineData("shop", "events 0 a", "head", "shop", "the journal")]
-    public async Task A_bucket_whose_keys_depend_on_each_other_is_refused(string bucket, string key, string? sort, string undone, string said)
+    public async Task A_bucket_whose_keys_depend_on_each_other_is_refused(
+        string bucket, string key, string? sort, string undone, string said)
     {
         await using var site = await Site.StartAsync(3);
         await site.Admin.SetLinearizableAsync(site.Contact, "wallets", isLinearizable: true, Long);
@@ -157,8 +158,10 @@ public sealed class UndoTests
         Assert.InRange(second.Backup.Span!.Began, first.Backup.Span!.Began, second.Backup.Span.Ended);
         Assert.Equal(["a", "a", "b"], await Task.WhenAll(new[] { 20, 39, 40 }.Select(at => timeline.EndedByAsync(start.AddSeconds(at)))));
         Assert.Equal(["a", "b", "b"], await Task.WhenAll(new[] { 10, 11, 30 }.Select(at => timeline.BegunFromAsync(start.AddSeconds(at)))));
-        Assert.Contains("The next is a", (await Assert.ThrowsAsync<BackupException>(() => timeline.EndedByAsync(start.AddSeconds(19)))).Message);
-        Assert.Contains("before it is b", (await Assert.ThrowsAsync<BackupException>(() => timeline.BegunFromAsync(start.AddSeconds(31)))).Message);
+        Assert.Contains("The next is a",
+            (await Assert.ThrowsAsync<BackupException>(() => timeline.EndedByAsync(start.AddSeconds(19)))).Message);
+        Assert.Contains("before it is b",
+            (await Assert.ThrowsAsync<BackupException>(() => timeline.BegunFromAsync(start.AddSeconds(31)))).Message);
 
         Manifest Between(int began, int ended) => first.Backup with { Span = new(start.AddSeconds(began), start.AddSeconds(ended)) };
     }
@@ -180,7 +183,8 @@ public sealed class UndoTests
     private static Task SetAsync(Site site, string value, params string[] keys) =>
         Task.WhenAll(keys.Select(key => site.Client.OverwriteAsync(new(key, "shop"), Encoding.UTF8.GetBytes(value))));
 
-    private static async Task<string> UndoAsync(Site site, BackupReport from, BackupReport until, string bucket = "shop", bool isDryRun = false)
+    private static async Task<string> UndoAsync(
+        Site site, BackupReport from, BackupReport until, string bucket = "shop", bool isDryRun = false)
     {
         var report = await new ClusterUndo(site.Admin, site.Contact, site.Target, Long, null, default)
             .RunAsync(from.Name, until.Name, new RestoreOptions { Bucket = bucket, IsDryRun = isDryRun });

@@ -9,7 +9,8 @@ public sealed partial class DataCommandsTests
         var page = await File.ReadAllTextAsync($"{TutorialTests.RootOf()}/docs/operate/undo.md");
         var lines = TutorialTests.Blocks(page, "sh").Single().Split('\n').Skip(1);
         // The follower must be the shell's own child, and each pause lasts for so many points.
-        var script = string.Join('\n', lines).Replace("dynamo admin backup", $"'{nodes.Cli.Program}' admin backup", StringComparison.Ordinal);
+        var script = string.Join('\n', lines)
+            .Replace("dynamo admin backup", $"'{nodes.Cli.Program}' admin backup", StringComparison.Ordinal);
 
         var output = await PasteAsync($$"""
             trap 'kill $! 2>/dev/null; wait' EXIT

@@ -167,7 +167,8 @@ internal static class BackupCommand
         }
         var table = Tables.New(("backup", false), ("cluster", false), ("taken", false), ("records", true), ("bytes", true), ("missing nodes", false), ("state", false));
         foreach (var (name, backup) in all)
-            table.Add(name, backup.Cluster, $"{backup.Began:yyyy-MM-dd HH:mm:ss}Z", $"{backup.Records}", Human.Bytes(backup.Bytes), string.Join(", ", backup.Missing), StateOf(backup));
+            table.Add(name, backup.Cluster, $"{backup.Began:yyyy-MM-dd HH:mm:ss}Z", $"{backup.Records}", Human.Bytes(backup.Bytes),
+                string.Join(", ", backup.Missing), StateOf(backup));
         Tables.Print(table);
         foreach (var line in BackupFollowing.LinesOf(runs)) Console.Out.WriteLine(TerminalText.Line(line));
         return status;
@@ -205,7 +206,7 @@ internal static class BackupCommand
             foreach (var (part, reason) in bad) Console.Out.WriteLine($"part {part.Hash} of partition {part.Partition}: {reason}");
             if (backup.MayLackWrites) Console.Out.WriteLine(TerminalText.Line(Incomplete(backup)));
             Console.Out.WriteLine(bad.Count == 0 ? $"backup {name} is undamaged: {backup.Records} records, {Human.Bytes(backup.Bytes)}" : $"backup {name} is damaged: make a new backup");
-            if (damage is not null) Console.Out.WriteLine(TerminalText.Line($"{damage}; no later point can be used: restart the follower"));
+            if (damage is not null) Console.Out.WriteLine(TerminalText.Line($"{damage}; no later point of this backup can be used"));
             else if (count > 0) Console.Out.WriteLine($"its points are undamaged, up to {PointCatalog.NameOf(name, count)}");
         }
         return bad.Count == 0 && damage is null ? ExitCodes.Done : 1;

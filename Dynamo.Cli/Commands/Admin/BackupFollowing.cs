@@ -46,8 +46,9 @@ internal sealed class BackupFollowing
         {
             try
             {
-                if (await points.LastAsync(backup) is > 0 and var last)
-                    runs.Add(new(name, backup.Run!, last, backup.Began, (await points.ReadAsync(backup, last)).Began));
+                if (await points.LastAsync(backup) is not (> 0 and var last)) continue;
+                await points.RequireNoneMissingAsync(backup.Run!, last);
+                runs.Add(new(name, backup.Run!, last, backup.Began, (await points.ReadAsync(backup, last)).Began));
             }
             catch (MalformedBytesException e)
             {
@@ -63,8 +64,10 @@ internal sealed class BackupFollowing
         DateTimeOffset? covered = null;
         foreach (var run in runs)
         {
-            if (run.From - covered > run.Run.MaxDistance) yield return $"gap    {Timeline.TextOf(covered!.Value)} to {Timeline.TextOf(run.From)}";
-            yield return $"points {Timeline.TextOf(run.From)} to {Timeline.TextOf(run.Until)}: up to {PointCatalog.NameOf(run.Backup, run.Points)}";
+            if (run.From - covered > run.Run.Margin)
+                yield return $"gap    {Timeline.TextOf(covered!.Value)} to {Timeline.TextOf(run.From)}";
+            var last = PointCatalog.NameOf(run.Backup, run.Points);
+            yield return $"points {Timeline.TextOf(run.From)} to {Timeline.TextOf(run.Until)}: up to {last}";
             if (!(covered > run.Until)) covered = run.Until;
         }
     }

@@ -55,8 +55,8 @@ internal static class RestoreCommand
             var (contact, cluster) = await call.FindFormedAsync();
             if (call.Get(name) is null)
             {
-                var choice = await BackupChoice.ReadAsync(files, cluster.Name, call.Cancellation);
-                backup = await (call.Get(at) is { } time ? choice.RoundDownAsync(at.Name, time) : choice.NewestAsync());
+                var choice = await BackupChoice.ReadAsync(files, cluster, call.Cancellation);
+                backup = await (call.Get(at) is { } time ? choice.AtAsync(at.Name, time) : choice.NewestAsync());
             }
             options = options with
             {
@@ -82,7 +82,7 @@ internal static class RestoreCommand
     {
         foreach (var line in RestoreText.Lines(report, isDryRun)) Console.Out.WriteLine(TerminalText.Line(line));
         if (saysTime && !report.Backup.MayLackWrites)
-            Console.Out.WriteLine($"the backup has every write from before {Timeline.TextOf(report.Backup.Began)}");
+            Console.Out.WriteLine($"the backup has every write from before {Timeline.TextOf(report.Backup.Began)}; --at chooses another time");
     }
 
     private static void PrintJson(RestoreReport report, bool isDryRun) => JsonLine.Print(json =>

@@ -23,7 +23,8 @@ internal static class UndoCommand
         var prefix = new Option<string?>("--prefix") { Description = "Only keys that begin with this text." };
         var from = new Option<string>("--from")
         {
-            Description = "A time before the mistake, such as 2030-01-31T09:30Z, which is rounded down to a backup or a point. Or the name of one.",
+            Description =
+                "A time before the mistake, such as 2030-01-31T09:30Z, which is rounded down to a backup or a point. Or the name of one.",
             Required = true,
         };
         var until = new Option<string>("--until")
@@ -45,9 +46,8 @@ internal static class UndoCommand
             if (keys.WhyInvalid() is { } invalid) throw new UsageException(invalid);
             using var files = BackupTargets.Open(call.Get(target)!);
             var (contact, cluster) = await call.FindFormedAsync();
-            var choice = await BackupChoice.ReadAsync(files, cluster.Name, call.Cancellation);
-            var earlier = await choice.RoundDownAsync(from.Name, call.Get(from)!);
-            var later = await choice.RoundUpAsync(until.Name, call.Get(until)!);
+            var choice = await BackupChoice.ReadAsync(files, cluster, call.Cancellation);
+            var (earlier, later) = await choice.AroundAsync(call.Get(from)!, call.Get(until)!);
             UndoReport report;
             await using (var progress = new BackupProgressLine())
             {

@@ -55,7 +55,8 @@ internal sealed class PointOperator(SimCluster cluster, Workload workload)
     }
 
     /// <summary>A point has every write from before the start of its span, and none from after its end.</summary>
-    public IEnumerable<Violation> Check() => BackupOperator.Check(workload, cluster.Run(ReadAllAsync(), TimeSpan.FromMinutes(1)), Rule.PointHolds);
+    public IEnumerable<Violation> Check() =>
+        BackupOperator.Check(workload, cluster.Run(ReadAllAsync(), TimeSpan.FromMinutes(1)), Rule.PointHolds);
 
     private async Task<List<MadeBackup>> ReadAllAsync()
     {

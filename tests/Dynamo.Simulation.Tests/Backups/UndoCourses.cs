@@ -22,7 +22,8 @@ internal static class UndoCourses
         Write(digit: 9);
         Undo(isDryRun: false);
         run.Pass(1);
-        return new UndoRules(run.Workload.History, earlier.Start, later.End).Check(run.Send(keys.Select(key => new Operation(Verb.Get, key))));
+        return new UndoRules(run.Workload.History, earlier.Start, later.End)
+            .Check(run.Send(keys.Select(key => new Operation(Verb.Get, key))));
 
         void Write(int digit)
         {

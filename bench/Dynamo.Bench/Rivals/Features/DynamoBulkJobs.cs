@@ -38,7 +38,8 @@ internal sealed class DynamoBulkJobs(LoadedSystem system, CancellationToken canc
             case "import": return () => ImportAsync(name);
             case "write-all":
                 var value = BenchValue.Next(system.Data.RecordBytes);
-                var writes = Enumerable.Range(0, Records).Select(record => BulkWrite.Overwrite(new(DataSet.KeyOf(record), name), value));
+                var writes = Enumerable.Range(0, Records)
+                    .Select(record => BulkWrite.Overwrite(new(DataSet.KeyOf(record), name), value));
                 return () => system.Dynamo.WriteAllAsync(writes, cancellation: cancellation);
             case "feed":
                 await _cluster.AddFeedAsync(name);

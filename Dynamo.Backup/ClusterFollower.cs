@@ -7,7 +7,7 @@ using Dynamo.Core.Backup;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
-namespace Dynamo.Backup.Points;
+namespace Dynamo.Backup;
 
 /// <summary>Stores a point at each interval, and makes a backup whenever a new run is due. The former run goes on meanwhile.</summary>
 /// <param name="timeout">How long to wait for each answer.</param>
@@ -22,7 +22,7 @@ internal sealed class ClusterFollower(
     private PointRun? _current;
     private volatile PointRun? _next;
     private Task<BackupReport>? _backup;
-    private string? _failure;
+    private bool _isFailing;
 
     /// <summary>Runs a backup, and may prune around it.</summary>
     public Func<Func<Task<BackupReport>>, Task<BackupReport>> AroundBackup { get; init; } = backUp => backUp();
@@ -70,8 +70,9 @@ internal sealed class ClusterFollower(
         await ofNext;
         if (_current is null) return;
         _schedule.NotePoint(isStored: failure is null);
-        if (failure != _failure) Log(failure is null ? "points are stored again" : $"no point was stored: {failure}");
-        _failure = failure;
+        if (_current.HasEnded) _schedule.NoteEnd();
+        if (_isFailing != (failure is not null)) Log(failure is null ? "points are stored again" : $"no point was stored: {failure}");
+        _isFailing = failure is not null;
     }
 
     private Task<BackupReport> BackUpAsync() => AroundBackup(async () =>
@@ -96,7 +97,7 @@ internal sealed class ClusterFollower(
         {
             var report = await backup;
             if (report.Backup.Run is null) throw new BackupException($"the backup {report.Name} is complete, but no point could follow it");
-            (run!.Backup, _failure) = (report.Name, null);
+            (run!.Backup, _isFailing) = (report.Name, false);
             (_current, run) = (run, _current);
             _schedule.NoteRun(Now);
             Log($"a point now follows the backup {report.Name} every {interval.TotalSeconds:0.###} s");
@@ -118,7 +119,8 @@ internal sealed class ClusterFollower(
         try
         {
             var cluster = await _tracker.CurrentAsync();
-            var missing = cluster.State.Holders.Where(member => !_current.Nodes.Contains(member.Id) && !cluster.Unreachable.Contains(member.Id));
+            var missing = cluster.State.Holders
+                .Where(member => !_current.Nodes.Contains(member.Id) && !cluster.Unreachable.Contains(member.Id));
             var reports = await Task.WhenAll(missing.Select(member =>
                 admin.Nodes.AskAsync<GapsReport>(member, NodePaths.Refill, GapsRequest.Instance, timeout, cancellation)));
             return reports.Any(report => report.Gaps.IsEmpty);

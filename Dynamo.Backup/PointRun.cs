@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Nodes;
+using Dynamo.Backup.Points;
 using Dynamo.Backup.Targets;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
@@ -9,7 +10,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 
-namespace Dynamo.Backup.Points;
+namespace Dynamo.Backup;
 
 /// <summary>
 /// Takes the points of one backup (docs/decisions/backups.md#points). A node that a stored point lacks is never read again,
@@ -27,7 +28,10 @@ internal sealed class PointRun(
     private Dictionary<NodeId, LogPlace> _places = places;
     private Task _turn = Task.CompletedTask;
     private string? _previous;
+    private long _changes;
+    private TimeSpan _storedAt = nodes.Now;
     private TimeSpan? _announcedAt;
+    private volatile string? _whyEnded;
 
     // All hints of the last point.
     private TempPart? _hints;
@@ -37,10 +41,13 @@ internal sealed class PointRun(
 
     public long Points { get; private set; }
 
+    /// <summary>No further point can be stored.</summary>
+    public bool HasEnded => _whyEnded is not null;
+
     /// <summary>The nodes that the last point has read.</summary>
     public IReadOnlyCollection<NodeId> Nodes => _places.Keys;
 
-    /// <summary>A failure changes nothing, so the next point has this one's keys too.</summary>
+    /// <summary>After a failure that does not end the run, the next point has this one's keys too.</summary>
     /// <returns>Why no point was stored. Null: one was.</returns>
     public Task<string?> TryTakeAsync() => TryTakeAsync(only: null);
 
@@ -56,7 +63,7 @@ internal sealed class PointRun(
     public void Dispose() => _ = InTurnAsync(() =>
     {
         _hints?.Dispose();
-        (_hints, _places) = (null, []);
+        (_hints, _whyEnded) = (null, "another run has replaced this one");
         return Task.CompletedTask;
     });
 
@@ -130,6 +137,9 @@ internal sealed class PointRun(
     private async Task TakeAsync(NodeId[] readable)
     {
         var startedAt = nodes.Now;
+        // So gaps lie only between runs, where a list of the backups shows them.
+        if (startedAt - _storedAt > _run.MaxDistance) _whyEnded ??= "the last point is too old to be continued";
+        if (_whyEnded is { } reason) throw new BackupException(reason);
         var cluster = await tracker.CurrentAsync();
         var settings = new ClusterSettings(cluster, await nodes.SiteAsync(tracker.Contact, timeout, cancellation));
         if (settings.WhyIncomplete is { } lack) throw new BackupException(lack);
@@ -151,10 +161,10 @@ internal sealed class PointRun(
                 Missing = [.. stores.Lost.Keys.Order().Select(node => node.Name)],
                 Span = span,
                 Run = _run,
-                Point = new(Points + 1, _previous ?? _run.Id),
+                Point = new(Points + 1, _previous ?? _run.Id, _changes + changes.Content.Records + hintChanges.Content.Records),
             };
-            _previous = await PointFile.WriteAsync(target, manifest, changes, hintChanges, cancellation);
-            Points++;
+            await StoreAsync(manifest, changes, hintChanges);
+            (Points, _changes, _storedAt) = (Points + 1, manifest.Point.Changes, startedAt);
             _places = nextPlaces.Where(place => !stores.IsLost(place.Key)).ToDictionary();
             (_hints, hints) = (hints, _hints);
         }
@@ -165,14 +175,25 @@ internal sealed class PointRun(
         await AnnounceAsync(stores, startedAt);
     }
 
+    private async Task StoreAsync(Manifest manifest, TempPart changes, TempPart hintChanges)
+    {
+        try
+        {
+            _previous = await PointFile.WriteAsync(target, manifest, changes, hintChanges, cancellation);
+        }
+        catch (BackupException e)
+        {
+            // The file may still arrive, and would then replace another point with its number.
+            _whyEnded = e.Message;
+            throw;
+        }
+    }
+
     private async Task AnnounceAsync(ClusterStores stores, TimeSpan startedAt)
     {
         if (Backup is not { } backup || startedAt - _announcedAt < AnnounceEvery) return;
         if (!await new BackupCatalog(target).HasAsync(backup, cancellation))
-        {
-            _places = [];
-            throw new BackupException($"the backup {backup} was removed or renamed");
-        }
+            throw new BackupException(_whyEnded = $"the backup {backup} was removed or renamed");
         if (await stores.TryAnnounceAsync(new LastPoint((long)(nodes.Now - startedAt).TotalMilliseconds))) _announcedAt = startedAt;
     }
 }
