@@ -151,7 +151,7 @@ internal sealed class PointRun(
         {
             var nextPlaces = await stores.LogKeysAsync();
             var span = await stores.TakePointsAsync(_places);
-            stores.RequireNoNewcomer(await tracker.RefreshAsync());
+            stores.RequireNoNewcomer(await tracker.CurrentAsync());
             using var changes = await ChangesOfAsync(stores);
             RequireCoverage(stores);
             using var hintChanges = await TempPart.WriteAsync(

@@ -121,7 +121,7 @@ public sealed class WaitingNodeTests : IDisposable
         var query = path switch
         {
             "/admin/preview" or "/admin/explain" => "?key=k",
-            "/buckets/{bucket}/indexes/{index}" => "?term=t",
+            "/buckets/{bucket}/indexes/{index}" or "/buckets/{bucket}/indexes/{index}/total" => "?term=t",
             _ => "",
         };
         using var request = new HttpRequestMessage(HttpMethod.Parse(method), string.Concat(path.Split('{', '}')) + query);
