@@ -181,7 +181,8 @@ public sealed class FailoverTests(Peers peers) : ClientTest(peers)
         foreach (var node in Walk) Play(node, NodePaths.Gossiper, Nobody.Instance);
         var first = dynamo.GetAsync("cart");
         var failed = await Assert.ThrowsAsync<DynamoUnavailableException>(() => dynamo.GetAsync("cart", new RequestSettings(Timeout: TimeSpan.FromSeconds(2))).WaitAsync(Given.Long));
-        Assert.StartsWith("no node is reachable", failed.Message, StringComparison.Ordinal);
+        // If parallel tests have starved the thread pool, the message begins by saying so.
+        Assert.Contains("no node is reachable", failed.Message, StringComparison.Ordinal);
         Assert.False(first.IsCompleted);
     }
 
