@@ -20,6 +20,8 @@ public sealed class AuditTests : IDisposable
         ("bucket shop --protected off", "bucket shop (protected=off): done"),
         ("drop-bucket shop --yes", "drop-bucket shop: done, 1 key"),
         ("restore saved --bucket shop", "restore 2"),
+        ("backup saved", "backup: done"),
+        ("undo saved --bucket shop --from OLDEST --until NEWEST --yes", "undo --from 2"),
         ("index shop city --path city", "bucket shop (index:city=city): done"),
         ("drop-index shop city", "bucket shop (index:city=off): done"),
         ("compact n1", "compact: done"),
@@ -77,9 +79,22 @@ public sealed class AuditTests : IDisposable
 
         Task<Outcome> RunAsync(string command) => _dynamo.RunAsync(
         [
-            .. command.Split(' ').Select(word =>
-                word switch { "SECOND" => second.Address, "WEST" => west.Address, "NORTH" => north.Address, _ => word }),
+            .. command.Split(' ').Select(word => word switch
+            {
+                "SECOND" => second.Address,
+                "WEST" => west.Address,
+                "NORTH" => north.Address,
+                "OLDEST" => Backups()[0],
+                "NEWEST" => Backups()[^1],
+                _ => word,
+            }),
             "--contact", node.Address, "--timeout", "30s",
         ]);
+
+        string[] Backups() =>
+        [
+            .. new DirectoryInfo(Path.Combine(_dynamo.Folder, "saved", "backups")).GetFiles("*.json")
+                .OrderBy(file => file.LastWriteTimeUtc).Select(file => Path.GetFileNameWithoutExtension(file.Name)),
+        ];
     }
 }
