@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Text;
 using System.Text.Json.Serialization;
 using Dynamo.Core.Ring;
@@ -9,6 +10,9 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
 {
     // Invalid Unicode, such as half a surrogate pair, must not turn into another key.
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    // Differs between processes, so that nobody can choose keys that collide.
+    private static readonly long HashSeed = HashCode.Combine(0);
 
     // As the nodes store it, so that no request copies it. Under the default bucket if its own has no valid name: no request is sent then.
     private readonly byte[]? _encoded;
@@ -93,13 +97,7 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
         Bucket == other.Bucket && Encoded.SequenceEqual(other.Encoded);
 
     /// <inheritdoc/>
-    public override int GetHashCode()
-    {
-        var hash = default(HashCode);
-        hash.Add(Bucket);
-        hash.AddBytes(Encoded);
-        return hash.ToHashCode();
-    }
+    public override int GetHashCode() => (int)XxHash3.HashToUInt64(Encoded, HashSeed);
 
     /// <summary>The key as logs show it: text if it is text, otherwise hex.</summary>
     public override string ToString() =>

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Dynamo.Core.Ring;
 
@@ -38,20 +39,40 @@ internal static class Md5
 
     private static void Mix(Span<uint> state, ReadOnlySpan<byte> block)
     {
-        ReadOnlySpan<byte> shifts = [7, 12, 17, 22, 5, 9, 14, 20, 4, 11, 16, 23, 6, 10, 15, 21];
         var (a, b, c, d) = (state[0], state[1], state[2], state[3]);
-        for (var i = 0; i < 64; i++)
+        for (var i = 0; i < 16; i += 4)
         {
-            var (mixed, word) = i switch
-            {
-                < 16 => ((b & c) | (~b & d), i),
-                < 32 => ((d & b) | (~d & c), (5 * i) + 1),
-                < 48 => (b ^ c ^ d, (3 * i) + 5),
-                _ => (c ^ (b | ~d), 7 * i),
-            };
-            var sum = a + Sines[i] + BinaryPrimitives.ReadUInt32LittleEndian(block[(4 * (word & 15))..]) + mixed;
-            (a, d, c, b) = (d, c, b, b + BitOperations.RotateLeft(sum, shifts[((i >> 4) << 2) | (i & 3)]));
+            a = b + BitOperations.RotateLeft(a + Term(block, i, 1, 0) + (d ^ (b & (c ^ d))), 7);
+            d = a + BitOperations.RotateLeft(d + Term(block, i + 1, 1, 0) + (c ^ (a & (b ^ c))), 12);
+            c = d + BitOperations.RotateLeft(c + Term(block, i + 2, 1, 0) + (b ^ (d & (a ^ b))), 17);
+            b = c + BitOperations.RotateLeft(b + Term(block, i + 3, 1, 0) + (a ^ (c & (d ^ a))), 22);
+        }
+        for (var i = 16; i < 32; i += 4)
+        {
+            a = b + BitOperations.RotateLeft(a + Term(block, i, 5, 1) + (c ^ (d & (b ^ c))), 5);
+            d = a + BitOperations.RotateLeft(d + Term(block, i + 1, 5, 1) + (b ^ (c & (a ^ b))), 9);
+            c = d + BitOperations.RotateLeft(c + Term(block, i + 2, 5, 1) + (a ^ (b & (d ^ a))), 14);
+            b = c + BitOperations.RotateLeft(b + Term(block, i + 3, 5, 1) + (d ^ (a & (c ^ d))), 20);
+        }
+        for (var i = 32; i < 48; i += 4)
+        {
+            a = b + BitOperations.RotateLeft(a + Term(block, i, 3, 5) + (b ^ c ^ d), 4);
+            d = a + BitOperations.RotateLeft(d + Term(block, i + 1, 3, 5) + (a ^ b ^ c), 11);
+            c = d + BitOperations.RotateLeft(c + Term(block, i + 2, 3, 5) + (d ^ a ^ b), 16);
+            b = c + BitOperations.RotateLeft(b + Term(block, i + 3, 3, 5) + (c ^ d ^ a), 23);
+        }
+        for (var i = 48; i < 64; i += 4)
+        {
+            a = b + BitOperations.RotateLeft(a + Term(block, i, 7, 0) + (c ^ (b | ~d)), 6);
+            d = a + BitOperations.RotateLeft(d + Term(block, i + 1, 7, 0) + (b ^ (a | ~c)), 10);
+            c = d + BitOperations.RotateLeft(c + Term(block, i + 2, 7, 0) + (a ^ (d | ~b)), 15);
+            b = c + BitOperations.RotateLeft(b + Term(block, i + 3, 7, 0) + (d ^ (c | ~a)), 21);
         }
         (state[0], state[1], state[2], state[3]) = (state[0] + a, state[1] + b, state[2] + c, state[3] + d);
     }
+
+    // Each round takes the block's words in an order of its own.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static uint Term(ReadOnlySpan<byte> block, int step, int stride, int offset) =>
+        Sines[step] + BinaryPrimitives.ReadUInt32LittleEndian(block[(4 * (((stride * step) + offset) & 15))..]);
 }
