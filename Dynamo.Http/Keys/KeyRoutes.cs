@@ -101,8 +101,8 @@ internal sealed class KeyRoutes(NodeAccess node)
         var asked = RequestOptions.Of(query);
         var settings = asked with
         {
-            ContentType = StorableHeaders.Type(http.Request.ContentType),
-            ContentEncoding = StorableHeaders.Encoding(http.Request.Headers.ContentEncoding),
+            ContentType = http.Request.ContentType?.Replace('\t', ' '),
+            ContentEncoding = ((string?)http.Request.Headers.ContentEncoding)?.Replace('\t', ' '),
             // The array of a chunked body has unused room, which a copy drops.
             Library = asked.Library with { OwnsValue = http.Request.ContentLength is not null },
         };

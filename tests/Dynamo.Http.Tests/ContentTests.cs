@@ -21,17 +21,21 @@ public sealed class ContentTests(HttpNode node) : IClassFixture<HttpNode>
     }
 
     [Theory]
-    [InlineData("text/plain; name=\"é;.txt\"; charset=koi8-r", "text/plain; charset=koi8-r")]
-    [InlineData("text/plain; name=é", "text/plain")]
-    [InlineData("text/plain;\tcharset=utf-8", "text/plain; charset=utf-8")]
-    [InlineData("multipart/related; start=LONG; boundary=b", "multipart/related; boundary=b")]
-    [InlineData("é/LONG", Bytes)]
-    public async Task Headers_that_cannot_be_stored_do_not_fail_a_put(string type, string kept)
+    [InlineData("text/plain; name=é", null, "the content type must be printable ASCII")]
+    [InlineData("multipart/related; start=LONG; boundary=b", null, "255 is the limit")]
+    [InlineData("text/plain", "LONG", "the content encoding has 256 characters")]
+    public async Task A_header_that_cannot_be_stored_fails_the_put(string type, string? encoding, string reason)
     {
         var tooLong = new string('a', 256);
-        Assert.Equal(200, (await PutAsync(type.Replace("LONG", tooLong), encoding: tooLong)).Status);
-        var got = await node.GetAsync(_path);
-        Assert.Equal(("v", kept, ""), (got.Text, Header(got, "Content-Type"), Header(got, "Content-Encoding")));
+        HttpNode.AssertProblem(await PutAsync(type.Replace("LONG", tooLong), encoding: encoding?.Replace("LONG", tooLong)), 400, reason);
+        Assert.Equal(404, (await node.GetAsync(_path)).Status);
+    }
+
+    [Fact]
+    public async Task A_tab_in_a_header_is_stored_as_a_space()
+    {
+        await PutAsync("text/plain;\tcharset=utf-8");
+        Assert.Equal("text/plain; charset=utf-8", Header(await node.GetAsync(_path), "Content-Type"));
     }
 
     [Theory]
