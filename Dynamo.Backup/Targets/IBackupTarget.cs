@@ -43,6 +43,7 @@ public interface IBackupTarget : IDisposable
         Task.FromResult<IReadOnlyList<string>>([]);
 
     /// <summary>The end of the Object Lock retention of a file that is written now; null: it gets none.</summary>
+    /// <returns>The highest time: the target may lock files and does not show it, so that no part is reused.</returns>
     internal Task<DateTimeOffset?> NewLockEndAsync(CancellationToken cancellation) => Task.FromResult<DateTimeOffset?>(null);
 
     /// <summary>Waits one second between two listings.</summary>

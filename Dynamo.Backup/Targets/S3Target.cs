@@ -107,7 +107,7 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
         }
     }
 
-    // A probe shows the bucket's default retention exactly if the parts show theirs, and needs no further permission.
+    // A probe shows the bucket's default retention exactly if the parts show theirs.
     async Task<DateTimeOffset?> IBackupTarget.NewLockEndAsync(CancellationToken cancellation)
     {
         var probe = TargetLayout.NewProbeFile();
@@ -115,7 +115,12 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
         await this.WriteAsync(TargetLayout.Manifests, probe, [0], cancellation);
         try
         {
-            return (await ((IBackupTarget)this).InspectAsync(TargetLayout.Manifests, probe, cancellation))?.LockedUntil;
+            var key = KeyOf(TargetLayout.Manifests, probe);
+            using var response = await SendAsync((_, stop) => GetAsync(key, "bytes=0-0", stop), cancellation);
+            if (TimeOf(response?.ObjectLockRetainUntilDate) is { } end) return end;
+            // Only a bucket with versions can lock its files.
+            var mayLock = response?.VersionId is not (null or "" or "null") && await HidesRetentionAsync(key, cancellation);
+            return mayLock ? DateTimeOffset.MaxValue : null;
         }
         finally
         {
@@ -174,6 +179,20 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
         catch (AmazonServiceException e) when (e.StatusCode == HttpStatusCode.RequestedRangeNotSatisfiable)
         {
             return null;
+        }
+    }
+
+    // Without the permission, a GET omits a file's retention, and does not fail.
+    private async Task<bool> HidesRetentionAsync(string key, CancellationToken cancellation)
+    {
+        try
+        {
+            await SendAsync((_, stop) => s3.GetObjectRetentionAsync(new() { BucketName = bucket, Key = key }, stop), cancellation);
+            return false;
+        }
+        catch (BackupException e) when (e.InnerException is AmazonServiceException refusal)
+        {
+            return refusal.StatusCode == HttpStatusCode.Forbidden;
         }
     }
 

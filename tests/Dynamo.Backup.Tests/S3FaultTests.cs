@@ -142,6 +142,20 @@ public sealed class S3FaultTests : IDisposable
     }
 
     [Theory]
+    [InlineData("AccessDenied", 403, true)]
+    [InlineData("InvalidRequest", 400, false)]
+    public async Task A_bucket_with_versions_that_hides_its_locks_counts_as_locked(string code, int status, bool mayLock)
+    {
+        using IBackupTarget target = Open(TimeSpan.FromSeconds(30));
+        var probing = target.NewLockEndAsync(default);
+        await RespondAsync(Body(""));
+        await RespondAsync($"x-amz-version-id: 7\r\n{Body("a")}", 206);
+        Assert.Contains("?retention", (await RespondAsync(Error(code, ""), status))[0], StringComparison.Ordinal);
+        await RespondAsync(Body(""), 204);
+        Assert.Equal(mayLock ? DateTimeOffset.MaxValue : null, await probing);
+    }
+
+    [Theory]
     [InlineData("Enabled", "<Filter></Filter>", "DEEP_ARCHIVE", true)]
     [InlineData("Enabled", "<Filter><Prefix>parts/</Prefix></Filter>", "GLACIER", true)]
     [InlineData("Enabled", "<Filter><Prefix>logs/</Prefix></Filter>", "GLACIER", false)]
