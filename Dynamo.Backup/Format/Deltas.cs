@@ -1,4 +1,3 @@
-using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Backup.Format;
@@ -31,40 +30,6 @@ internal static class Deltas
         await foreach (var records in ByKeyAsync(layers)) yield return Array.FindLast(records, record => record is not null)!.Value;
     }
 
-    /// <returns>For each key, its record in each stream. The array is reused.</returns>
-    private static async IAsyncEnumerable<PartRecord?[]> ByKeyAsync(IReadOnlyList<IAsyncEnumerable<PartRecord>> streams)
-    {
-        var readers = streams.Select(stream => stream.GetAsyncEnumerator()).ToArray();
-        var (heads, records) = (new PartRecord?[readers.Length], new PartRecord?[readers.Length]);
-        try
-        {
-            for (var i = 0; i < readers.Length; i++) heads[i] = await NextAsync(readers[i], after: null);
-            while (LeastKey(heads) is { } key)
-            {
-                for (var i = 0; i < readers.Length; i++)
-                {
-                    records[i] = heads[i]?.Key == key ? heads[i] : null;
-                    if (records[i] is not null) heads[i] = await NextAsync(readers[i], key);
-                }
-                yield return records;
-            }
-        }
-        finally
-        {
-            foreach (var reader in readers) await reader.DisposeAsync();
-        }
-    }
-
-    private static async ValueTask<PartRecord?> NextAsync(IAsyncEnumerator<PartRecord> reader, StorageKey? after) =>
-        !await reader.MoveNextAsync() ? null
-        : after is { } last && StorageKey.Compare(reader.Current.Key, last) <= 0
-            ? throw new MalformedBytesException("a part's records are out of order") : reader.Current;
-
-    private static StorageKey? LeastKey(PartRecord?[] heads)
-    {
-        StorageKey? least = null;
-        foreach (var head in heads)
-            if (head is { Key: var key } && (least is null || StorageKey.Compare(key, least.Value) < 0)) least = key;
-        return least;
-    }
+    private static IAsyncEnumerable<PartRecord?[]> ByKeyAsync(IReadOnlyList<IAsyncEnumerable<PartRecord>> streams) =>
+        SortedStreams.ByKeyAsync(streams, record => record.Key);
 }

@@ -1,3 +1,4 @@
+using Dynamo.Backup.Format;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -12,19 +13,11 @@ internal sealed record KeyChange(StorageKey Key, VersionSet Before, VersionSet A
     public static async IAsyncEnumerable<KeyChange> BetweenAsync(
         IAsyncEnumerable<BackupItem> earlier, IAsyncEnumerable<BackupItem> later, long nowMs)
     {
-        await using var before = earlier.GetAsyncEnumerator();
-        await using var after = later.GetAsyncEnumerator();
-        var (hasBefore, hasAfter) = (await before.MoveNextAsync(), await after.MoveNextAsync());
-        while (hasBefore || hasAfter)
+        await foreach (var items in SortedStreams.ByKeyAsync([earlier, later], item => item.Key))
         {
-            var order = !hasBefore ? 1 : !hasAfter ? -1 : StorageKey.Compare(before.Current.Key, after.Current.Key);
-            var change = new KeyChange(
-                order <= 0 ? before.Current.Key : after.Current.Key,
-                order <= 0 ? before.Current.Set : VersionSet.Empty,
-                order >= 0 ? after.Current.Set : VersionSet.Empty);
+            var (before, after) = (items[0], items[1]);
+            var change = new KeyChange((before ?? after)!.Value.Key, before?.Set ?? VersionSet.Empty, after?.Set ?? VersionSet.Empty);
             if (!KeyUndo.AreAlike(change.Before, change.After, nowMs)) yield return change;
-            if (order <= 0) hasBefore = await before.MoveNextAsync();
-            if (order >= 0) hasAfter = await after.MoveNextAsync();
         }
     }
 }
