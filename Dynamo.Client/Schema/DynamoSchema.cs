@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Dynamo.Client.Indexes;
 using Dynamo.Client.Typed;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Indexes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -48,6 +49,7 @@ public static class DynamoSchema
             var bucket = client.Bucket(name, codec, resolver);
             return needs is null ? bucket : bucket.Requiring(needs);
         });
+        if (needs is { Linearizable: true } or { Conflicts: ConflictMode.Siblings }) RefuseDisplacement<T>(services, name, keyed: services[^1]);
         return services.AddSingleton(OnlyBucketOf<T>);
     }
 
@@ -118,17 +120,28 @@ public static class DynamoSchema
     // The users of that service would silently read and write the declared bucket.
     private static void RefuseToReplace<T>(IServiceCollection services, string name)
     {
-        Func<IServiceProvider, object> ofDeclaration = OnlyBucketOf<T>;
-        var typed = services.Where(service => service.ServiceType == typeof(DynamoBucket<T>));
-        if (!typed.Any(IsReplaced)) return;
+        if (!Rivals<T>(services, name).Any()) return;
         throw new ArgumentException(
             $"bucket {name} would replace the DynamoBucket<{typeof(T).Name}> that is registered already: "
             + "remove that registration, declare its bucket too, or give it a service key of its own",
             nameof(name));
+    }
 
-        bool IsReplaced(ServiceDescriptor service) => service.IsKeyedService
+    private static IEnumerable<ServiceDescriptor> Rivals<T>(IServiceCollection services, string name)
+    {
+        Func<IServiceProvider, object> ofDeclaration = OnlyBucketOf<T>;
+        return services.Where(service => service.ServiceType == typeof(DynamoBucket<T>) && (service.IsKeyedService
             ? name.Equals(service.ServiceKey as string, StringComparison.Ordinal)
-            : service.ImplementationFactory?.Method != ofDeclaration.Method;
+            : service.ImplementationFactory?.Method != ofDeclaration.Method));
+    }
+
+    // A later registration would be injected in place of the declared bucket, and would write without its requirement.
+    private static void RefuseDisplacement<T>(IServiceCollection services, string name, ServiceDescriptor keyed)
+    {
+        services.AddOptions<BucketNeeds>(name).ValidateOnStart().Validate(
+            _ => Rivals<T>(services, name).All(service => service == keyed),
+            $"another DynamoBucket<{typeof(T).Name}> is registered in place of the declared bucket {name}: "
+            + "remove that registration, declare its bucket too, or give it a service key of its own");
     }
 
     // The container would pick the last one, and a claim might go to another bucket than its author meant.

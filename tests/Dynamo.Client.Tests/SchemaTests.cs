@@ -15,6 +15,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Dynamo.Client.Tests;
 
@@ -185,6 +186,29 @@ public sealed partial class SchemaTests(OneNode node) : IClassFixture<OneNode>
         Assert.All(replaced, services => Assert.Contains("would replace the DynamoBucket<String>",
             Assert.Throws<ArgumentException>(() => services.AddDynamoBucket("names", DynamoCodec.Text)).Message));
         Assert.Same(notes, kept.GetRequiredKeyedService<DynamoBucket<string>>("notes"));
+    }
+
+    [Fact]
+    public async Task A_host_does_not_start_if_a_later_registration_displaces_a_linearizable_bucket()
+    {
+        var notes = node.Client.Bucket("notes", DynamoCodec.Text);
+
+        await StartAsync(Declared().AddKeyedSingleton("notes", notes).AddDynamoBucket("tags", DynamoCodec.Text));
+
+        foreach (var services in new[] { Declared().AddSingleton(notes), Declared().AddKeyedSingleton("names", notes) })
+        {
+            var refusal = await Assert.ThrowsAsync<OptionsValidationException>(() => StartAsync(services));
+            Assert.Contains("in place of the declared bucket names", refusal.Message);
+        }
+
+        static IServiceCollection Declared() =>
+            new ServiceCollection().AddDynamoBucket("names", DynamoCodec.Text, new() { Linearizable = true });
+
+        static async Task StartAsync(IServiceCollection services)
+        {
+            using var provider = services.BuildServiceProvider();
+            await provider.GetRequiredService<IAsyncStartupValidator>().ValidateAsync();
+        }
     }
 
     [Fact]
