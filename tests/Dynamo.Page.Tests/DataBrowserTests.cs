@@ -28,8 +28,12 @@ public sealed class DataBrowserTests(LiveCluster cluster) : IClassFixture<LiveCl
         await PutAsync("bounds", [.. Numbered(300), new { key = "c", sort = tuple.ToString(), value = "v" }]);
         var page = await OpenAsync();
         var rows = page.Locator("#keys li");
-        await page.Locator("#query [type=checkbox]").CheckAsync();
         await page.GetByLabel("In bucket").FillAsync("bounds");
+        await page.SubmitAsync("#query", ("collection", "c"), ("to", "20"));
+        await Expect(page.Locator("#keys .failed")).ToContainTextAsync("Decode encodes numbers");
+        await page.SubmitAsync("#query", ("to", "\"o\""));
+        await Expect(rows).ToHaveTextAsync(["o"]);
+        await page.Locator("#query [type=checkbox]").CheckAsync();
 
         await page.SubmitAsync("#query", ("collection", "c"), ("from", "10"), ("to", "20"));
         await Expect(rows).ToHaveTextAsync([.. Enumerable.Range(10, 11).Select(i => $"{i}"), "20 · new york"]);

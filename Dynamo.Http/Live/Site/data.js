@@ -96,9 +96,11 @@ const query = (bucket, key, range) => ({
     if (isDots(bucket) || isDots(key) || bytesOf(key).includes('\0')) {
       throw new Error('A browser cannot query this collection: use dynamo query.');
     }
-    // The page encodes its bounds itself.
-    const parameters = { ...range, 'sort-type': 'text', after, limit };
-    return getJson(`${pathOf(bucket)}/collections/${percentEncoded(key)}`, parameters, signal);
+    const path = `${pathOf(bucket)}/collections/${percentEncoded(key)}`;
+    return getJson(path, { ...range, after, limit }, signal).catch(error => {
+      if (!['from', 'to', 'below'].includes(error.cause?.field)) throw error;
+      throw new Error(`${error.message}. On this page, Decode encodes numbers, and quotes mark a bound as text.`);
+    });
   },
   render: ({ items, number, isOnly }) => [
     el('h3', {}, `${plural(items.length, 'item')} of ${keyText.show(key)}`, isOnly ? null : ` on page ${number}`),

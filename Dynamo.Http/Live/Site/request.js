@@ -5,7 +5,7 @@ const TimeoutMs = 15_000;
 
 /**
  * Fetches JSON from this node, and adds the response's stale mark as mayBeStale.
- * Throws an Error whose message can be shown to the user.
+ * Throws an Error whose message can be shown to the user, and whose cause is the node's problem document.
  * @param parameters Of the query; they may be binary keys. Undefined ones are left out.
  */
 export async function getJson(path, parameters = {}, signal = undefined) {
@@ -18,6 +18,6 @@ export async function getJson(path, parameters = {}, signal = undefined) {
   const body = await response?.json().catch(() => null);
   if (!body && timeout.aborted) throw new Error(`The node that serves this page did not respond within ${TimeoutMs / 1000} s.`);
   if (!response) throw new Error('The node that serves this page is unreachable.');
-  if (!response.ok || !body) throw new Error(body?.detail ?? `The request failed (HTTP ${response.status}).`);
+  if (!response.ok || !body) throw new Error(body?.detail ?? `The request failed (HTTP ${response.status}).`, { cause: body });
   return { ...body, mayBeStale: response.headers.has('X-Dynamo-Stale') };
 }

@@ -11,12 +11,16 @@ export function sortRange({ prefix, from, to }) {
   const { parse } = sortText();
   const isDecoded = text => isDecoding() && !isLiteral(text);
   const ends = [];
-  if (to) ends.push(bytesOf(parse(to)) + (isDecoded(to) ? PastTuples : PastKey));
+  if (to && isDecoded(to)) ends.push(bytesOf(parse(to)) + PastTuples);
   // A number must match as a whole: the encoding of 10 is also a prefix of those of 11 and 10.5.
   if (isDecoded(prefix) && endsWithNumber(parse(prefix))) ends.push(bytesOf(parse(prefix)) + PastTuples);
+  if (to && !isDecoded(to) && ends.length > 0) ends.push(bytesOf(parse(to)) + PastKey);
   return {
     prefix: parse(prefix),
     from: from ? parse(from) : undefined,
+    to: to && ends.length === 0 ? parse(to) : undefined,
     below: ends.length > 0 ? keyOfBytes(ends.sort()[0]) : undefined,
+    // Otherwise the node refuses a bound that is not encoded as the items are.
+    'sort-type': isLiteral(from) || isLiteral(to) ? 'text' : undefined,
   };
 }
