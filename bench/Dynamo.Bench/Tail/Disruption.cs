@@ -18,11 +18,16 @@ internal sealed record Disruption(string Id, string Title, Func<TailCluster, Tas
         new("slow-disk", "syncs take 2 s", SlowDownAsync),
         new("compaction", "compaction", (cluster, _) => cluster.CompactAsync()),
         new("backup", "backup", (cluster, _) => cluster.BackUpAsync()),
+        new("export", "export", (cluster, _) => ((ProductCluster)cluster).ExportAsync()) { NeedsProduct = true },
         new("refill", "refill of an empty disk", ReviveAsync) { NeedsEmpty = true, SkipsLeader = true },
+        // Last, because it grows the store.
+        new("import", "import", (cluster, _) => ((ProductCluster)cluster).ImportAsync()) { NeedsProduct = true },
     ];
 
     /// <summary>The event does not depend on the victim's role, or cannot happen to a leader.</summary>
     public bool SkipsLeader { get; private init; }
+
+    public bool NeedsProduct { get; private init; }
 
     public bool LeavesDown { get; private init; }
 

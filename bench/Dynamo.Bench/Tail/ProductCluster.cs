@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
+using Dynamo.Bench.Large;
 using Dynamo.Bench.Processes;
 using Dynamo.Bench.Product;
+using Dynamo.Bench.Rivals;
 
 namespace Dynamo.Bench.Tail;
 
@@ -42,9 +44,17 @@ internal sealed class ProductCluster(Build build, string folder, int nodes, Canc
         return share >= 0.6 * _usualShare;
     });
 
-    public override Task CompactAsync() => AdminAsync("compact");
+    public override Task CompactAsync() => CommandAsync("admin", "compact");
 
-    public override Task BackUpAsync() => AdminAsync("backup", Path.Combine(Folder, "backup"));
+    public override Task BackUpAsync() => CommandAsync("admin", "backup", Path.Combine(Folder, "backup"));
+
+    public Task ExportAsync() => CommandAsync("export", Path.Combine(Folder, "export.jsonl"));
+
+    public Task ImportAsync()
+    {
+        var file = BulkRow.WriteCsv(Folder, new DataSet(Keys: 0, ValueBytes: 0) { Records = 100_000, RecordBytes = 200 });
+        return CommandAsync("import", file, "--key", "k", "--value", "v", "--bucket", "imported");
+    }
 
     public override void Dispose()
     {
@@ -66,8 +76,8 @@ internal sealed class ProductCluster(Build build, string folder, int nodes, Canc
         && await MetricAsync(0, "dynamo_store_keys") >= _keys && await MetricAsync(0, "dynamo_partitions_refilling") == 0;
 
     // An operator's command would run on another machine.
-    private Task<string> AdminAsync(params string[] words) => Tool.RunAsync(
-        "nice", ["-n", "19", Path.Combine(build.Path, "dynamo"), "admin", .. words, "--contact", Addresses.Last(), "--timeout", "30s"]);
+    private Task<string> CommandAsync(params string[] words) => Tool.RunAsync(
+        "nice", ["-n", "19", Path.Combine(build.Path, "dynamo"), .. words, "--contact", Addresses.Last(), "--timeout", "30s"]);
 
     /// <summary>The gets and the puts that each node has coordinated.</summary>
     private async Task<double[]> CoordinatedAsync() =>

@@ -31,6 +31,7 @@ internal sealed class TailRun(string name, TailCluster cluster, TailOptions opti
         {
             foreach (var disruption in options.Events.Where(e => !e.SkipsLeader || role != EtcdCluster.Leader))
             {
+                if (disruption.NeedsProduct && cluster is not ProductCluster) continue;
                 await PrepareAsync(disruption, role);
                 yield return await MeasureAsync(disruption, role == "" ? name : $"{name} {role}", load);
                 _isDown = disruption.LeavesDown;

@@ -14,7 +14,7 @@ internal static class TailTable
 
     public static string Progress(TailRow row) =>
         $"{row.Series}, {row.Event}, {row.Seconds:0} s: p50 {row.Result.All.P50:0.0} ms, p99.9 {row.Result.All.P999:0.0} ms, "
-        + $"put p99 {row.Result.Puts.P99:0.0} ms, "
+        + $"get p99 {row.Result.Gets.P99:0.0} ms, put p99 {row.Result.Puts.P99:0.0} ms, "
         + $"{row.Result.All.Failed} of {row.Result.All.Requests} failed{(row.Result.FirstError is { } error ? $": {error}" : "")}";
 
     public static bool IsTimeout(double ms) => ms >= SteadyLoad.Timeout.TotalMilliseconds;

@@ -18,7 +18,6 @@ internal sealed class DynamoFeatures(LoadedSystem system) : IFeatures
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     private readonly DynamoClient _client = system.Dynamo;
-    private readonly DynamoAdmin _admin = DynamoAdmin.Open();
     private readonly byte[] _value = system.Data.NextValue();
     private long _lastId;
 
@@ -26,10 +25,12 @@ internal sealed class DynamoFeatures(LoadedSystem system) : IFeatures
 
     public async Task<Func<int, Task>?> PrepareAsync(string row)
     {
+        // The nodes have just been resumed, and close the connections that seemed silent meanwhile.
+        await using var admin = DynamoAdmin.Open();
         switch (row)
         {
             case "hot-update" or "hot-ledger":
-                await _admin.SetLinearizableAsync(Contact, "wallets", isLinearizable: true, Limit);
+                await admin.SetLinearizableAsync(Contact, "wallets", isLinearizable: true, Limit);
                 return HotKey(row);
             case "overwrite" or "listing":
                 await system.ForEachNumberAsync(0, Keys, OverwriteAsync);
@@ -72,7 +73,7 @@ internal sealed class DynamoFeatures(LoadedSystem system) : IFeatures
                     From = $"{Random.Shared.Next(ColdItemsPerCollection - Page):d6}",
                 });
             default:
-                await _admin.DeclareIndexAsync(Contact, "people", "mail", new("mail"), Limit);
+                await admin.DeclareIndexAsync(Contact, "people", "mail", new("mail"), Limit);
                 await system.ForEachNumberAsync(0, Items, WritePersonAsync);
                 var index = _client.DeclaredIndex("people", "mail");
                 while ((await index.StatusAsync()).State != IndexState.Current) await Task.Delay(100);
@@ -81,7 +82,7 @@ internal sealed class DynamoFeatures(LoadedSystem system) : IFeatures
         }
     }
 
-    public ValueTask DisposeAsync() => _admin.DisposeAsync();
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     private static void Expect(int expected, int found)
     {
