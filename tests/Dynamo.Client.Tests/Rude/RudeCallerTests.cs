@@ -31,6 +31,7 @@ public sealed class RudeCallerTests(RudeCallerTests.Nodes nodes) : IClassFixture
     [InlineData(typeof(FailsNeighbours), "FailsAlone")]
     [InlineData(typeof(RestartsTtls), "KeptExpiry")]
     [InlineData(typeof(StartsOutOfTurn), "BurstsInTurn")]
+    [InlineData(typeof(SettlesUnstored), "BurstsInTurn")]
     public async Task Each_rule_catches_its_mutation(Type mutation, string rule)
     {
         var broken = DispatchProxy.Create(typeof(IDynamoClient), mutation);
@@ -154,6 +155,14 @@ public sealed class RudeCallerTests(RudeCallerTests.Nodes nodes) : IClassFixture
             (nameof(Client.OverwriteAsync), [DynamoKey key, ReadOnlyMemory<byte> value, ..]) => Client.OverwriteAsync(key, value),
             _ => base.Invoke(targetMethod, args),
         };
+    }
+
+    /// <summary>Each update ends as stored, as if it had shared the put of another that left its change out.</summary>
+    public class SettlesUnstored : Mutation
+    {
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            targetMethod!.Name == nameof(Client.PutIfUnchangedAsync)
+                ? Task.FromResult(new PutResult(DynamoContext.None, W: 2, [])) : base.Invoke(targetMethod, args);
     }
 
     /// <summary>Loses the put after one that no message holds.</summary>
