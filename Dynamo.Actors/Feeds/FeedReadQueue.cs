@@ -116,7 +116,7 @@ internal sealed class FeedReadQueue(DynamoSettings settings, MajorityReads major
             if (!room.TryTake(bytes)) break;
             // After a change there may be fewer parts. The consumer sees another state then, and starts again.
             if (bytes > RecordSizes.SliceBytes) got = Replies.PartsOf(got).Where((_, part) => part <= request.Part).Last();
-            states.Add(new FeedState(MajorityRead.StateOf(read.Key, read.Merged, nowMs), got));
+            states.Add(new FeedState(read.StateAt(nowMs), got));
         }
         NodeMetrics.FeedReads.Add(states.Count);
         return new FeedStates(states.DrainToImmutable());

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Links;
@@ -21,7 +22,7 @@ internal static class FeedRefusals
         var invalid = StorageKey.WhyNotBucket(bucket) ?? site.WhyElsewhere(bucket) ?? request switch
         {
             FeedPoll poll => settings.Limits.Requests.ValidatePrefix(poll.Prefix.Length)?.Reason,
-            FeedRead { Keys: var keys } when keys.Length is 0 or > FeedRead.MaxKeys || keys.Any(key => key.Bucket != bucket) =>
+            FeedRead { Keys: var keys } when keys.Length is 0 or > FeedRead.MaxKeys || !AreIn(bucket, keys) =>
                 $"a feed's read must name 1 to {FeedRead.MaxKeys} keys of its bucket",
             _ => null,
         };
@@ -37,4 +38,7 @@ internal static class FeedRefusals
 
     public static FeedRefused Unreadable(NodeId self, StoreException cause) =>
         new($"node {self} cannot read its store: {cause.Message}");
+
+    private static bool AreIn(string bucket, ImmutableArray<StorageKey> keys) =>
+        keys[0].Bucket == bucket && keys.All(key => key.BucketName.SequenceEqual(keys[0].BucketName));
 }

@@ -32,6 +32,7 @@ internal sealed class MajorityReads(
         var (groups, reads) = (new Dictionary<int, QuorumGroup[]>(), new List<MajorityRead>(request.Keys.Length));
         var (room, bytes) = (new ByteBudget(PageRoom.MaxBytes, request.Part > 0 ? 1 : FeedRead.MaxKeys), 0L);
         engine.NoteReads(request.Keys.Length);
+        engine.Prefetch(request.Keys, isDigestOnly: false);
         foreach (var key in engine.Preloading(request.Keys, key => new(new RecordKey(key))))
         {
             var (own, partition) = (engine.Read(new RecordKey(key)), view.Ring.PartitionOf(key.Token));
@@ -61,30 +62,38 @@ internal sealed class MajorityReads(
         {
             var room = new ByteBudget(2 * PageRoom.MaxBytes);
             reads = [.. reads.TakeWhile(read => room.TryTake(read.Merged.ValueBytes))];
-            var batches = reads.SelectMany(read => read.Next(candidates), (read, step) => (read, step))
-                .GroupBy(asked => asked.step, asked => asked.read).ToArray();
-            if (batches.Length == 0) return reads;
+            var batches = NextSteps(reads, candidates);
+            if (batches.Count == 0) return reads;
             var responses =
-                await Task.WhenAll(batches.Select(batch => AskAsync(batch.Key.Node, batch.Key.Step, [.. batch], view)));
+                await Task.WhenAll(batches.Select(batch => AskAsync(batch.Key.Node, batch.Key.Step, [.. batch.Value], view)));
             // One after the other, because a read may be in several batches.
             foreach (var apply in responses) apply();
         }
+    }
+
+    private static OrderedDictionary<(NodeId Node, ReplicaStep Step), List<MajorityRead>> NextSteps(
+        List<MajorityRead> reads, ImmutableArray<NodeId> candidates)
+    {
+        var batches = new OrderedDictionary<(NodeId Node, ReplicaStep Step), List<MajorityRead>>();
+        foreach (var read in reads)
+        {
+            foreach (var step in read.Next(candidates))
+            {
+                if (!batches.TryGetValue(step, out var batch)) batches[step] = batch = [];
+                batch.Add(read);
+            }
+        }
+        return batches;
     }
 
     private async Task<Action> AskAsync(NodeId node, ReplicaStep step, MajorityRead[] reads, ClusterView view)
     {
         var replica = node == view.Self ? ownReplica
             : NodePaths.Of(system, node, view.AddressOf(node)!.Value, NodePaths.Replica);
-        try
-        {
-            return await (step == ReplicaStep.Write
-                ? WriteAsync(replica, node, reads, view) : ReadAsync(replica, node, step, reads));
-        }
-        catch (AskTimeoutException)
-        {
-            _lateAt[node] = system.Scheduler.MonotonicClock;
-            return () => { };
-        }
+        var ask = step == ReplicaStep.Write ? WriteAsync(replica, node, reads, view) : ReadAsync(replica, node, step, reads);
+        if (await ask.OrNullOnTimeout() is { } apply) return apply;
+        _lateAt[node] = system.Scheduler.MonotonicClock;
+        return () => { };
     }
 
     private async Task<Action> ReadAsync(IActorRef replica, NodeId node, ReplicaStep step, MajorityRead[] reads)

@@ -39,10 +39,19 @@ internal sealed class MajorityRead(StorageKey key, QuorumGroup[] groups, Conflic
     /// <summary>Why the read cannot settle; null: it has settled, or still may.</summary>
     public (ReplicaStep Step, int Needed, int Had)? Shortfall { get; private set; }
 
-    /// <summary>The <see cref="FeedRow.State"/> of a record once its expired values are buried.</summary>
-    public static ulong StateOf(StorageKey key, VersionSet set, long nowMs) => FeedRow.StateOf(
-        VersionCodec.Digest(key, set.Committed()),
-        set.Siblings.Where(s => s.IsLive(nowMs) && s.ExpiresMs != 0).Select(s => s.ExpiresMs).DefaultIfEmpty().Min());
+    /// <summary>The <see cref="FeedRow.State"/> of <see cref="Merged"/> once its expired values are buried.</summary>
+    public ulong StateAt(long nowMs)
+    {
+        var firstExpiryMs = 0L;
+        foreach (var sibling in Merged.Siblings)
+        {
+            var expires = sibling.IsLive(nowMs) && sibling.ExpiresMs != 0;
+            if (expires && (firstExpiryMs == 0 || sibling.ExpiresMs < firstExpiryMs)) firstExpiryMs = sibling.ExpiresMs;
+        }
+        var committed = Merged.Committed();
+        var digest = ReferenceEquals(committed, Merged) ? _merged.Digest(key) : VersionCodec.Digest(key, committed);
+        return FeedRow.StateOf(digest, firstExpiryMs);
+    }
 
     /// <summary>Call again once every step has been answered or has failed.</summary>
     /// <param name="candidates">The nodes that may be asked, the best first.</param>
@@ -55,15 +64,12 @@ internal sealed class MajorityRead(StorageKey key, QuorumGroup[] groups, Conflic
         if (!_isRead)
         {
             var step = _own.Versions.IsKnownByDigest ? ReplicaStep.ReadDigest : ReplicaStep.ReadSet;
-            Choose(steps, step, node => HeldBy(node) is not null, candidates.Where(node => PlaceOf(node) < 0));
+            Choose(steps, step, candidates);
             _isRead = steps.Count == 0 && Shortfall is null;
         }
         if (_isRead)
         {
-            var digest = _merged.Digest(key);
-            var unwritten = candidates.Where(node =>
-                PlaceOf(node) is var at && (at < 0 || _replicas[at].Step != ReplicaStep.Write));
-            Choose(steps, ReplicaStep.Write, node => HeldBy(node) == digest, unwritten);
+            Choose(steps, ReplicaStep.Write, candidates);
             IsSettled = steps.Count == 0 && Shortfall is null;
         }
         foreach (var (node, step) in steps) Note(node, step, held: null);
@@ -88,26 +94,35 @@ internal sealed class MajorityRead(StorageKey key, QuorumGroup[] groups, Conflic
 
     public void Stored(NodeId node) => Note(node, ReplicaStep.Write, _merged.Digest(key));
 
-    private void Choose(
-        List<(NodeId Node, ReplicaStep Step)> steps, ReplicaStep step, Func<NodeId, bool> counts, IEnumerable<NodeId> open)
+    private void Choose(List<(NodeId Node, ReplicaStep Step)> steps, ReplicaStep step, ImmutableArray<NodeId> candidates)
     {
         foreach (var group in groups)
         {
-            var had = group.Nodes.Count(CountsOrIsAsked);
-            if (had >= group.Needed) continue;
-            NodeId[] more =
-                [.. open.Where(node => group.Nodes.Contains(node) && !CountsOrIsAsked(node)).Take(group.Needed - had)];
-            if (had + more.Length < group.Needed)
+            var had = 0;
+            foreach (var node in group.Nodes) had += CountsOrIsAsked(node) ? 1 : 0;
+            foreach (var node in candidates)
             {
-                Shortfall = (step, group.Needed, had + more.Length);
-                steps.Clear();
-                return;
+                if (had >= group.Needed || !IsOpenTo(node, step) || !group.Nodes.Contains(node) || CountsOrIsAsked(node)) continue;
+                steps.Add((node, step));
+                had++;
             }
-            steps.AddRange(more.Select(node => (node, step)));
+            if (had >= group.Needed) continue;
+            Shortfall = (step, group.Needed, had);
+            steps.Clear();
+            return;
         }
 
-        bool CountsOrIsAsked(NodeId node) => counts(node) || steps.Exists(asked => asked.Node == node);
+        bool CountsOrIsAsked(NodeId node)
+        {
+            foreach (var asked in steps)
+                if (asked.Node == node) return true;
+            return step == ReplicaStep.Write ? HeldBy(node) == _merged.Digest(key) : HeldBy(node) is not null;
+        }
     }
+
+    // A replica is chosen for one read and one write at most.
+    private bool IsOpenTo(NodeId node, ReplicaStep step) =>
+        PlaceOf(node) is var at && (at < 0 || (step == ReplicaStep.Write && _replicas[at].Step != ReplicaStep.Write));
 
     private int PlaceOf(NodeId node)
     {

@@ -30,7 +30,7 @@ internal static class FeedIndexChecks
             StoredRecord[] indexed =
                 [.. records.Where(r => r.Key.Bucket == bucket && (index.IsBuilt || store.Feeds.CommitOf(r.Key) > 0))];
             Assert.Equal(
-                indexed.Select(r => new FeedRow(r.Key, MajorityRead.StateOf(r.Key, r.Record.Versions, nowMs: 0))),
+                indexed.Select(r => new FeedRow(r.Key, new MajorityRead(r.Key, [], default, r.Record).StateAt(nowMs: 0))),
                 store.RowsOf(bucket).OrderBy(row => row.Key.Token));
             Assert.Equal(indexed.Count(r => r.Record.Versions.IsDeleted), index.Tombstones);
         }
