@@ -111,16 +111,35 @@ public sealed partial class DynamoClient
         ListPartitionAsync("", prefix, token, settings);
 
     /// <summary>A page of one request, which ends with its partition. The empty bucket stands for all.</summary>
-    internal async Task<ListPage> ListPartitionAsync(
-        string bucket, ReadOnlyMemory<byte> prefix, string token, RequestSettings settings, int max = KeysPerPage)
+    internal Task<ListPage> ListPartitionAsync(
+        string bucket, ReadOnlyMemory<byte> prefix, string token, RequestSettings settings, int max = KeysPerPage) =>
+        PartitionReaderOf(bucket, prefix, settings, ListContent.Keys, max)(token);
+
+    /// <summary>Reads such pages by their tokens, one at a time, and asks for the following partitions meanwhile.</summary>
+    internal Func<string, Task<ListPage>> PartitionReaderOf(
+        string bucket, ReadOnlyMemory<byte> prefix, RequestSettings settings, ListContent content, int max = KeysPerPage)
     {
         var scope = ListToken.ScopeOf(bucket, prefix.Span);
-        var place = ListToken.PlaceOf(token, scope);
-        var request = new ListRequest(0, place, bucket, prefix, max, settings, 0) { SpansBuckets = bucket == "" };
-        var reply = await AskAsync(ResultForm.List, request, settings, default).ConfigureAwait(false);
-        var entries = bucket == "" ? EntriesBucket : null;
-        return new ListPage(
-            [.. reply.Keys.Where(key => key.Bucket != entries).Select(DynamoKey.Of)], TokenOf(reply.Next, scope));
+        var requests = new ListAhead(Ring, SendAsync);
+        return async token =>
+        {
+            var reply = await requests.ReadAsync(ListToken.PlaceOf(token, scope), max).ConfigureAwait(false);
+            var keys = bucket == ""
+                ? reply.Keys.Where(key => key.Bucket != EntriesBucket).Select(DynamoKey.Of)
+                : reply.Keys.Select(key => DynamoKey.OfEncoded(bucket, key.Encoded));
+            return new ListPage([.. keys], TokenOf(reply.Next, scope))
+            {
+                Records = [.. reply.Gots.Select(got => got is null ? null : ResultForm.Get.Of(got))],
+                ArrivedAt = reply.ArrivedAt,
+            };
+        };
+
+        async Task<ListReply> SendAsync(ListPlace place, int size)
+        {
+            var request = new ListRequest(0, place, bucket, prefix, size, settings, 0)
+            { SpansBuckets = bucket == "", Content = bucket == "" ? ListContent.Keys : content };
+            return await AskAsync(ResultForm.List, request, settings, default).ConfigureAwait(false) with { ArrivedAt = Now };
+        }
     }
 
     /// <summary>
@@ -156,4 +175,10 @@ public sealed record ListPage(IReadOnlyList<DynamoKey> Keys, string? Next)
 {
     /// <summary>A partition of this page missed its quorum: see <see cref="RequestSettings.AllowStale"/>.</summary>
     public bool MayBeStale { get; init; }
+
+    /// <inheritdoc cref="ListReply.Gots"/>
+    internal IReadOnlyList<GetResult?> Records { get; init; } = [];
+
+    /// <inheritdoc cref="ListReply.ArrivedAt"/>
+    internal TimeSpan ArrivedAt { get; init; }
 }

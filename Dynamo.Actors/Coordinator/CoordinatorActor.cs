@@ -105,10 +105,7 @@ internal sealed class CoordinatorActor : UntypedActor, IWithTimers
                 case GetRequest or PutRequest or QueryRequest when _linearizable.TryRefuseAfterLoss(call): break;
                 case GetRequest or PutRequest or AdoptRequest when _linearizable.TryStart(call): break;
                 case PutRequest: QuorumPut.Start(_context, call); break;
-                case ListRequest list:
-                    _context.Delegate(call, Listing.StartAsync(_context, list), reply => reply!, mayDefer: true);
-                    break;
-                case QueryRequest: ProvenQuery.Start(_context, call); break;
+                case QueryRequest or ListRequest: ProvenPage.Start(_context, call); break;
                 case GetPageRequest: GetPage.Start(_context, call); break;
                 case PutPageRequest: PutPage.Start(_context, call); break;
                 default: QuorumGet.Start(_context, call); break;
@@ -132,6 +129,7 @@ internal sealed class CoordinatorActor : UntypedActor, IWithTimers
         QuorumGet.AskOverdueSpares(_context);
         _context.QueuedPuts.RelayLate();
         _context.Pages.Flush();
+        _context.Listings.Flush();
         // The next requests await the other replicas first, which takes along the items held back for them.
         (_context.View, _alternateView) = (_alternateView, _context.View);
         var isHolding = !_context.Replicas.Flush(_context.Now) || _context.Admission.Waiting.Count > 0

@@ -10,25 +10,35 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Coordinator;
 
 /// <summary>
-/// One page of a listing, within one partition: R replicas list their next keys, and keys on which they differ are
-/// read and merged. The node keeps no state between pages.
+/// One page of a listing that is no <see cref="ProvenPage"/>, within one partition: R replicas list their next keys, and
+/// keys on which they differ are read and merged. The node keeps no state between pages.
 /// </summary>
 internal sealed class Listing(
     ListRequest request, PageQuorum<KeysPage> quorum, ConflictMode conflicts, TimeSpan timeout, long nowMs)
 {
     private const int ConcurrentReads = 32;
 
-    public static Task<ClientReply> StartAsync(RequestContext context, ListRequest request)
+    /// <summary>What a replica is asked for the page.</summary>
+    public static KeysRequest KeysOf(ListRequest request, HashRing ring)
+    {
+        var (first, last) = ring.Tokens(ring.PartitionOf(request.Place.Token));
+        var from = new Token(Math.Max(first.Value, request.Place.From.Value));
+        var max = Math.Clamp(request.Max, 1, PageMerge.MaxKeys);
+        return new(from, last, request.Place.After, request.Bucket, request.Prefix, max) { SpansBuckets = request.SpansBuckets };
+    }
+
+    /// <inheritdoc cref="Query.Start" path="/param"/>
+    public static Task<ClientReply> StartAsync(RequestContext context, ListRequest request, List<NodeId> late)
     {
         var partition = context.View.Ring.PartitionOf(request.Place.Token);
-        var (first, last) = context.View.Ring.Tokens(partition);
         var quorum = new PageQuorum<KeysPage>(
             context, request, request.Bucket, partition,
             BucketsOf(context, request).Select(bucket => (bucket, RulesOf(context, request, bucket))),
             request.SpansBuckets ? ReadPurpose.Export : ReadPurpose.Page);
+        quorum.NoteLate(late);
         var conflicts = context.OptionsOf(request.Bucket).Conflicts;
         return new Listing(request, quorum, conflicts, context.Settings.Request.ReplicaTimeout, context.Clock.NowMs)
-            .PageAsync(new Token(Math.Max(first.Value, request.Place.From.Value)), last);
+            .PageAsync(KeysOf(request, context.View.Ring));
     }
 
     // One bucket for each quorum that the listing must meet. The empty name has the default options.
@@ -46,15 +56,12 @@ internal sealed class Listing(
             : request.Quorum.ReplaceIn(own).Within(Math.Min(own.N, context.View.Ring.Nodes.Count));
     }
 
-    private async Task<ClientReply> PageAsync(Token first, Token last)
+    private async Task<ClientReply> PageAsync(KeysRequest keys)
     {
-        var max = Math.Clamp(request.Max, 1, PageMerge.MaxKeys);
-        var keys = new KeysRequest(first, last, request.Place.After, request.Bucket, request.Prefix, max)
-        { SpansBuckets = request.SpansBuckets };
         if (await quorum.CollectAsync((_, allowsStale) => keys with { AllowsStale = allowsStale }) is { } failed)
             return failed;
 
-        var merged = PageMerge.Of([.. quorum.Pages.Select(listed => listed.Page)], max);
+        var merged = PageMerge.Of([.. quorum.Pages.Select(listed => listed.Page)], keys.Max);
         var dead = new HashSet<StorageKey>();
         // Without a bucket, a key that is live on one replica is enough.
         foreach (var chunk in merged.Keys.Where(key => !key.IsSure && request.Bucket.Length > 0).Chunk(ConcurrentReads))
@@ -62,7 +69,7 @@ internal sealed class Listing(
             foreach (var (key, isLive) in chunk.Zip(await Task.WhenAll(chunk.Select(key => IsLiveAsync(key.Key)))))
                 if (!isLive) dead.Add(key.Key);
         }
-        var next = merged.IsEnd ? ListPlace.Past(last) : new ListPlace(first, merged.ScannedTo);
+        var next = ListPlace.Past(merged, keys.First, keys.Last);
         return new ListReply(request.Id, [.. merged.Keys.Select(key => key.Key).Except(dead)], next)
         { MayBeStale = quorum.MayBeStale };
     }

@@ -10,7 +10,7 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Coordinator;
 
 /// <summary>
-/// One page of a query that is no <see cref="ProvenQuery"/>. R replicas send the digests of their next items, and one
+/// One page of a query that is no <see cref="ProvenPage"/>. R replicas send the digests of their next items, and one
 /// of them the sets too. The client gets the items on which they differ, which repairs them. The node keeps no state
 /// between pages.
 /// </summary>

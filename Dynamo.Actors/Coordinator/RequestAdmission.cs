@@ -86,7 +86,7 @@ internal sealed class RequestAdmission
         if (request is PutRequest put) _context.Memory.Count(call, put);
         if (RefusalOf(request) is { } refusal) Reject(call, refusal);
         else if (!_node.Admits(call.Party)) Reject(call, FailureKind.Overloaded, DescribeOverload(call.Party));
-        else if (request is GetRequest or QueryRequest or GetPageRequest && _context.Memory.MustWait(call)) WaitForMemory(call);
+        else if (ReadsValues(request) && _context.Memory.MustWait(call)) WaitForMemory(call);
         // A relayed put has already waited at the first node.
         else if (request is PutRequest { IsLarge: true, IsForwarded: false }) QueueLarge(call);
         else return call;
@@ -194,6 +194,9 @@ internal sealed class RequestAdmission
             if (check(request) is { } refusal) return refusal;
         return null;
     }
+
+    private static bool ReadsValues(ClientRequest request) =>
+        request is GetRequest or QueryRequest or GetPageRequest or ListRequest { Content: ListContent.Records };
 
     private Violation? WhyInvalid(ClientRequest request)
     {

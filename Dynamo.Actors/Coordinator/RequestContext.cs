@@ -69,6 +69,7 @@ internal sealed class RequestContext : IDisposable
         Stores = new StoreTimes(node, System.Scheduler, Asks);
         Replicas = new Replicas(node, System, Asks, Stores, View);
         Pages = new PageAsks(this);
+        Listings = new PageAsks(this);
         QueuedPuts = new QueuedPuts(this);
         Memory = new ClientMemory(InFlightBudget.Of(System), node.Clients, Settings.Limits.InFlight);
         Replies = new Replies(Settings, Memory);
@@ -92,6 +93,9 @@ internal sealed class RequestContext : IDisposable
     public StoreTimes Stores { get; }
     public Replicas Replicas { get; }
     public PageAsks Pages { get; }
+
+    /// <inheritdoc cref="Storage.BegunPages.IsOfListings"/>
+    public PageAsks Listings { get; }
 
     public QueuedPuts QueuedPuts { get; }
     public ClientMemory Memory { get; }

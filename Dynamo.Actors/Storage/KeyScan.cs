@@ -21,6 +21,7 @@ internal static class KeyScan
         var max = Math.Clamp(asked.Max, 1, PageMerge.MaxKeys);
         var wantsNames = asked is { Bucket: "", SpansBuckets: false };
         var start = asked.Bucket.Length == 0 ? [] : StorageKey.EncodedStart(asked.Bucket, asked.Prefix.Span);
+        if (asked.IsItemsOnly) start = ItemFormat.StartOf(start);
         // One more key tells whether this page is the last.
         var found = wantsNames ? engine.ListBuckets(range, nowMs, max + 1) : engine.ListKeys(range, start, max + 1);
         // Small pages would cross a run of tombstones a few keys per request. The coordinator trims the result.

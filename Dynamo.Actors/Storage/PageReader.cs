@@ -53,9 +53,14 @@ internal sealed class PageReader(IStorageEngine engine, ExpiryClock clock, bool 
         try
         {
             Rows.Clear();
-            var page = read is ItemsRead items ? ReadItems(items) : ReadKeys((KeysRead)read);
+            var page = read switch
+            {
+                ItemsRead items => ReadItems(items),
+                KeysRead keys => ReadKeys(keys),
+                ListRead list => mayWait ? ReadListing(list) : null,
+            };
             if (page is null) return null;
-            engine.NoteReads(read.Size);
+            if (read is not ListRead) engine.NoteReads(read.Size);
             return Counts(before, read) && Counts(engine.Gaps, read) ? page : OwnPage.Refused;
         }
         catch (StoreException)
@@ -106,7 +111,7 @@ internal sealed class PageReader(IStorageEngine engine, ExpiryClock clock, bool 
             var reply = ReplyCodec.EncodeQueried(
                 request.Id, request.TallyOf(examined, live), request.OmitsItems ? 0 : live, Rows.Written, scannedTo, read.Rows.Answered);
             var range = end is null ? request.Range : request.Range.UpTo(scannedTo);
-            return new OwnPage.Items(reply, new PageClaim(request.Key, range, examined, proof));
+            return new OwnPage.Claimed(reply, new ItemsClaim(request.Key, range, examined, proof));
         }
     }
 
@@ -143,21 +148,69 @@ internal sealed class PageReader(IStorageEngine engine, ExpiryClock clock, bool 
         return new OwnPage.Keys(ReplyCodec.EncodeGotPage(read.RequestId, rows.Count, Rows.Written), rows);
     }
 
+    private OwnPage.Claimed ReadListing(ListRead read)
+    {
+        var own = KeyScan.Answer(read.Keys, engine, read.Rows.NowMs).Page;
+        var page = PageMerge.Of([own], read.Size);
+        var (proof, names) = PageProof.Of(own, page.ScannedTo, judgesLiveness: true)!.Value;
+        var covered = read.Keys with { Last = page.ScannedTo?.Token ?? read.Keys.Last, Max = names + 1 };
+        var claim = new KeysClaim(covered, page.ScannedTo, names, proof);
+        var next = ListPlace.Past(page, read.Keys.First, read.Keys.Last);
+        ListedKey[] live = [.. own.Keys.Where(listed => listed.IsLive).Take(page.Keys.Length)];
+        if (!read.HasRecords) return new(new ListReply(read.RequestId, [.. live.Select(listed => listed.Key)], next), claim);
+        WriteRecords(live, read.Rows);
+        return new(ReplyCodec.EncodeListed(read.RequestId, live.Length, Rows.Written, next), claim);
+    }
+
+    // The proof covers the listed digest, so a record that has changed since is left to a get.
+    private void WriteRecords(ListedKey[] keys, RowWriter writer)
+    {
+        var room = new ByteBudget(MaxKeysPageBytes);
+        var isFull = false;
+        engine.NoteReads(keys.Length);
+        foreach (var (index, key) in Preloading([.. keys.Select(listed => listed.Key)], isDigestOnly: false).Index())
+        {
+            Rows.PlacedKey(key);
+            var stored = isFull ? default : engine.ReadEncoded(key);
+            isFull = isFull || !room.TryTake(RowOverhead + stored.Bytes.Length);
+            if (isFull || stored.Digest != keys[index].Digest) RowWriter.WriteEmpty(Rows);
+            else writer.Write(Rows, key, stored, _content);
+        }
+    }
+
     private ProofVerdict? Check(PageClaim claim)
     {
         var before = engine.Gaps;
         try
         {
-            if (NamesOf(claim.Item, claim.Range, claim.Names + 1) is not { } names) return null;
-            if (ProofOf(names, claim.Proof.HasDead) is not { } proof) return null;
-            engine.NoteReads(names.Count);
-            if (!Counts(before, claim.Item) || !Counts(engine.Gaps, claim.Item)) return ProofVerdict.Abstains;
-            return names.Count <= claim.Names && proof == claim.Proof ? ProofVerdict.Equal : ProofVerdict.Differs;
+            var (isEqual, tokens) = claim switch
+            {
+                ItemsClaim items => (IsEqual(items), items.Item.CollectionTokens),
+                KeysClaim keys => (IsEqual(keys), (keys.Keys.First, keys.Keys.Last)),
+            };
+            if (isEqual is null) return null;
+            if (!Counts(before, tokens) || !Counts(engine.Gaps, tokens)) return ProofVerdict.Abstains;
+            return isEqual.Value ? ProofVerdict.Equal : ProofVerdict.Differs;
         }
         catch (StoreException)
         {
             return ProofVerdict.Abstains;
         }
+    }
+
+    private bool? IsEqual(ItemsClaim claim)
+    {
+        if (NamesOf(claim.Item, claim.Range, claim.Names + 1) is not { } names) return null;
+        if (ProofOf(names, claim.Proof.HasDead) is not { } proof) return null;
+        engine.NoteReads(names.Count);
+        return names.Count <= claim.Names && proof == claim.Proof;
+    }
+
+    private bool? IsEqual(KeysClaim claim)
+    {
+        if (!mayWait) return null;
+        var own = KeyScan.Answer(claim.Keys, engine, clock.NowMs).Page;
+        return PageProof.Of(own, claim.UpTo, claim.Proof.HasDead) == (claim.Proof, claim.Names);
     }
 
     private PageProof? ProofOf(IReadOnlyList<StorageKey> names, bool judgesLiveness)
@@ -206,10 +259,13 @@ internal sealed class PageReader(IStorageEngine engine, ExpiryClock clock, bool 
         return true;
     }
 
-    private static bool Counts(StoreGaps gaps, PageRead read) => gaps.IsEmpty || (read is ItemsRead items
-        ? Counts(gaps, items.Request.Key)
-        : ((KeysRead)read).Keys.All(key => key is null || Completeness.Counts(gaps, key.Value.Token)));
+    private static bool Counts(StoreGaps gaps, PageRead read) => gaps.IsEmpty || read switch
+    {
+        ItemsRead items => Counts(gaps, items.Request.Key.CollectionTokens),
+        KeysRead named => named.Keys.All(key => key is null || Completeness.Counts(gaps, key.Value.Token)),
+        ListRead list => Counts(gaps, (list.Keys.First, list.Keys.Last)),
+    };
 
-    private static bool Counts(StoreGaps gaps, StorageKey item) =>
-        Completeness.Counts(gaps, item.CollectionTokens.First, item.CollectionTokens.Last);
+    private static bool Counts(StoreGaps gaps, (Token First, Token Last) tokens) =>
+        Completeness.Counts(gaps, tokens.First, tokens.Last);
 }

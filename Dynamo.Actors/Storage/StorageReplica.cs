@@ -137,7 +137,7 @@ internal sealed class StorageReplica : UntypedActor
         var begun = PageReader.Begin(batch);
         if (Admission.WhyNotRead(allowsStale: false) is not null || TellsRefusal) Sender.Tell(PageReader.Refusal(batch));
         else if (_pages.Continue(begun) is { } response) Sender.Tell(response);
-        else NextReader().Forward(begun);
+        else (begun.IsOfListings ? _scanner : NextReader()).Forward(begun);
     }
 
     private void OnItems(ItemsRequest items)

@@ -3,10 +3,11 @@ using Dynamo.Client.Bulk;
 using Dynamo.Client.Paging;
 using Dynamo.Client.Timing;
 using Dynamo.Core.Ring;
+using Dynamo.Protocol;
 
 namespace Dynamo.Cli.Bulk;
 
-/// <summary>Lists keys, reads them in pages, and writes them in listing order.</summary>
+/// <summary>Lists records, reads those that came without their values, and writes all in listing order.</summary>
 internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Retry retry, int inFlight)
 {
     // A listing costs a request per partition, so more buckets than this share one listing.
@@ -43,13 +44,16 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
             Exported++;
         });
         var ahead = new Queue<(DynamoKey[] Keys, Task<(GetResult?[], DateTimeOffset)> Results)>();
-        await foreach (var page in PagesAsync(bucket, prefix))
+        await foreach (var page in PagesAsync(bucket, prefix, ListContent.Records))
         {
+            var listedAt = DateTimeOffset.UtcNow - (dynamo.Now - page.ArrivedAt);
             for (int start = 0, count; start < page.Keys.Count; start += count)
             {
                 count = (int)Math.Clamp(ChunkBytes / Math.Max(1, _expectedBytes), 1, MaxChunkKeys);
                 DynamoKey[] keys = [.. page.Keys.Skip(start).Take(count)];
-                ahead.Enqueue((keys, TryReadPagesAsync(keys)));
+                GetResult?[] listed = [.. page.Records.Skip(start).Take(count)];
+                var isWhole = listed.Length == keys.Length && !listed.Contains(null);
+                ahead.Enqueue((keys, isWhole ? Task.FromResult((listed, listedAt)) : TryReadPagesAsync(keys)));
                 if (ahead.Count > ChunksAhead) await WriteOldestAsync();
             }
         }
@@ -71,10 +75,10 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
         }
     }
 
-    /// <summary>Lists keys up to the first item that <see cref="RunAsync"/> would write.</summary>
+    /// <summary>Lists items up to the first one that <see cref="RunAsync"/> would write.</summary>
     public async Task<bool> FindsItemAsync(string? bucket, ReadOnlyMemory<byte> prefix)
     {
-        await foreach (var page in PagesAsync(bucket, prefix))
+        await foreach (var page in PagesAsync(bucket, prefix, ListContent.Items))
         {
             foreach (var item in page.Keys.Where(key => key.Sort is not null))
                 if (await ReadAsync(item) is not null) return true;
@@ -82,21 +86,22 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
         return false;
     }
 
-    private async IAsyncEnumerable<ListPage> PagesAsync(string? bucket, ReadOnlyMemory<byte> prefix)
+    private async IAsyncEnumerable<ListPage> PagesAsync(string? bucket, ReadOnlyMemory<byte> prefix, ListContent content)
     {
         foreach (var name in bucket is null ? await retry.RunAsync(ListingsAsync) : [bucket])
         {
-            for (var listing = ListAsync(name, prefix, ""); listing is not null;)
+            var read = dynamo.PartitionReaderOf(name, prefix, SettingsOfListing(name), content);
+            for (var listing = ListAsync(name, read, ""); listing is not null;)
             {
                 var page = await listing;
-                listing = page.Next is { } next ? ListAsync(name, prefix, next) : null;
+                listing = page.Next is { } next ? ListAsync(name, read, next) : null;
                 yield return page;
             }
         }
     }
 
-    /// <returns>The buckets to list; null stands for all of them.</returns>
-    private async Task<string?[]> ListingsAsync()
+    /// <returns>The buckets to list; the empty name stands for all of them.</returns>
+    private async Task<string[]> ListingsAsync()
     {
         var buckets = new SortedSet<string>(StringComparer.Ordinal);
         try
@@ -104,26 +109,19 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
             await foreach (var name in dynamo.ListBucketsAsync(StrictIn("")))
             {
                 buckets.Add(name);
-                if (buckets.Count > MaxListings) return [null];
+                if (buckets.Count > MaxListings) return [""];
             }
             // A linearizable bucket may stop the import, which should happen before it has stored anything.
             return [.. buckets.OrderByDescending(dynamo.IsLinearizable)];
         }
         catch (DynamoQuorumException)
         {
-            return [null];
+            return [""];
         }
     }
 
-    private Task<ListPage> ListAsync(string? bucket, ReadOnlyMemory<byte> prefix, string token)
-    {
-        var name = bucket ?? "";
-        // A page of several partitions would wait for a missing one.
-        var page = RequestAsync(name, ListToken.PlaceOf(token).Token, () => bucket is null || Survey.HasFoundAny
-            ? dynamo.ListPartitionAsync(name, prefix, token, SettingsOfListing(name))
-            : dynamo.ListPageAsync(name, prefix, token, settings: SettingsOfListing(name)));
-        return Missing.PassOverAsync(token, page);
-    }
+    private Task<ListPage> ListAsync(string bucket, Func<string, Task<ListPage>> read, string token) =>
+        Missing.PassOverAsync(token, RequestAsync(bucket, ListToken.PlaceOf(token).Token, () => read(token)));
 
     private Task<T> RequestAsync<T>(string bucket, Token token, Func<Task<T>> attempt) =>
         Survey.RunAsync(bucket, token, () => retry.RunAsync(attempt, Missing.IsFinal));

@@ -18,13 +18,11 @@ internal sealed class QuorumSurvey(Func<HashRing> ring, Func<string, Token, Task
     private readonly Dictionary<string, Task> _surveys = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
 
-    public bool HasFoundAny => !_missing.IsEmpty;
-
     /// <summary>Makes a request to the partition of a token, unless it is known to lack the bucket's quorum.</summary>
     /// <param name="bucket">Empty: the request lists all buckets.</param>
     public async Task<T> RunAsync<T>(string bucket, Token token, Func<Task<T>> request)
     {
-        if (HasFoundAny && _missing.TryGetValue((bucket, ring().PartitionOf(token)), out var cause))
+        if (!_missing.IsEmpty && _missing.TryGetValue((bucket, ring().PartitionOf(token)), out var cause))
             throw new DynamoQuorumException(cause.Message, cause.Needed, cause.Had);
         try
         {

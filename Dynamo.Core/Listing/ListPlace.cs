@@ -15,4 +15,8 @@ internal readonly record struct ListPlace(Token From, StorageKey? After)
     /// <returns>Null: the token is the last of the ring.</returns>
     internal static ListPlace? Past(Token token) =>
         token.Value == ulong.MaxValue ? null : new(new Token(token.Value + 1), null);
+
+    /// <summary>The place that follows a page of the tokens from first to last.</summary>
+    internal static ListPlace? Past(MergedPage page, Token first, Token last) =>
+        page.IsEnd ? Past(last) : new ListPlace(first, page.ScannedTo);
 }

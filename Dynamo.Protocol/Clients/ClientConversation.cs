@@ -123,6 +123,21 @@ internal sealed record ListRequest(long Id, ListPlace Place, string Bucket, Read
 
     /// <summary>With no bucket: lists the keys of all buckets, some deleted ones too.</summary>
     public bool SpansBuckets { get; init; }
+
+    /// <summary>A wish. A page that the replicas must compare has all keys and no records, as has one from 0.15.0.</summary>
+    public ListContent Content { get; init; }
+}
+
+/// <summary>What the pages of a listing hold.</summary>
+internal enum ListContent
+{
+    Keys = 0,
+
+    /// <summary>Only the keys that have a sort key.</summary>
+    Items = 1,
+
+    /// <summary>The keys, and <see cref="ListReply.Gots"/>.</summary>
+    Records = 2,
 }
 
 /// <summary>What few puts ask for.</summary>
@@ -205,7 +220,14 @@ internal sealed record PutReply(long Id, ReadOnlyMemory<byte> Context, int W, Im
 internal sealed record ConditionCheck(NodeId By, bool IsFirst, int Answered);
 
 /// <param name="Next">Null: the listing is at its end.</param>
-internal sealed record ListReply(long Id, ImmutableArray<StorageKey> Keys, ListPlace? Next) : ClientReply(Id);
+internal sealed record ListReply(long Id, ImmutableArray<StorageKey> Keys, ListPlace? Next) : ClientReply(Id)
+{
+    /// <summary>Empty, or one for each key. Null: the key needs a get.</summary>
+    public ImmutableArray<GetReply?> Gots { get; init; } = [];
+
+    /// <summary>The client's clock when the reply arrived, from which its TTLs count. It is not sent.</summary>
+    public TimeSpan ArrivedAt { get; init; }
+}
 
 internal enum FailureKind : byte
 {

@@ -68,5 +68,5 @@ internal sealed record PutPageRequest(long Id, ImmutableArray<PageItem> Items, u
 /// <param name="AreStored">For each item, or empty. An item that is not stored had no effect, and needs a single write.</param>
 internal sealed record PutPageReply(long Id, ImmutableArray<bool> AreStored) : ClientReply(Id);
 
-/// <summary>A <see cref="QueryReply"/> or <see cref="GetPageReply"/> that a <see cref="RowWriter"/> has encoded.</summary>
+/// <summary>A page whose rows a <see cref="RowWriter"/> has encoded.</summary>
 internal sealed record EncodedReply(long Id, ReadOnlyMemory<byte> Bytes) : ClientReply(Id);

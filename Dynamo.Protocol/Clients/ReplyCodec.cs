@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.DataTypes;
+using Dynamo.Core.Listing;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -24,6 +25,9 @@ internal static class ReplyCodec
 
     // A query's reply that begins with its tally.
     private const byte Tallied = 16;
+
+    // A listing's reply in which each key has its token and a row.
+    private const byte ListedRows = 17;
 
     // All numbers and lengths around the rows of a page.
     private const int MaxFrameBytes = 56;
@@ -77,13 +81,19 @@ internal static class ReplyCodec
                 to.Bool(done.Check is not null);
                 if (done.Check is { } check) WriteCheck(to, check);
                 break;
-            case ListReply listed:
-                to.Byte(Listed);
-                to.Count(listed.Id);
-                to.Count(listed.Keys.Length);
+            case ListReply { Gots.IsEmpty: true } listed:
+                BeginListed(to, Listed, listed.Id, listed.Keys.Length);
                 foreach (var key in listed.Keys) to.Key(key);
-                to.Bool(listed.Next is not null);
-                if (listed.Next is { } next) RequestCodec.Write(to, next);
+                EndListed(to, listed.Next);
+                break;
+            case ListReply listed:
+                BeginListed(to, ListedRows, listed.Id, listed.Keys.Length);
+                foreach (var (key, row) in listed.Keys.Zip(listed.Gots))
+                {
+                    to.PlacedKey(key);
+                    to.Nullable(row, WriteReply);
+                }
+                EndListed(to, listed.Next);
                 break;
             case QueryReply page:
                 BeginQueried(to, page.Id, page.Tally, page.Items.Length);
@@ -125,6 +135,16 @@ internal static class ReplyCodec
         var to = new ByteWriter(MaxFrameBytes + rows.Length);
         BeginGotPage(to, id, count);
         to.Append(rows);
+        return new(id, to.WrittenMemory);
+    }
+
+    /// <summary>A <see cref="ListReply"/> whose records are encoded already: each is a placed key and a row.</summary>
+    public static EncodedReply EncodeListed(long id, int count, ReadOnlySpan<byte> records, ListPlace? next)
+    {
+        var to = new ByteWriter(MaxFrameBytes + records.Length + (next?.After?.Encoded.Length ?? 0));
+        BeginListed(to, ListedRows, id, count);
+        to.Append(records);
+        EndListed(to, next);
         return new(id, to.WrittenMemory);
     }
 
@@ -195,6 +215,31 @@ internal static class ReplyCodec
         to.Count(r);
     }
 
+    private static void BeginListed(ByteWriter to, byte kind, long id, int keys)
+    {
+        to.Byte(kind);
+        to.Count(id);
+        to.Count(keys);
+    }
+
+    private static void EndListed(ByteWriter to, ListPlace? next)
+    {
+        to.Bool(next is not null);
+        if (next is { } place) RequestCodec.Write(to, place);
+    }
+
+    private static ListReply ReadListed(ref ByteReader from, long id, bool hasRows)
+    {
+        var keys = Arrays.New(from.ListLength(3), out Span<StorageKey> keyPlaces);
+        var rows = Arrays.New(hasRows ? keys.Length : 0, out Span<GetReply?> rowPlaces);
+        for (var i = 0; i < keys.Length; i++)
+        {
+            keyPlaces[i] = hasRows ? from.PlacedKey() : from.Key();
+            if (hasRows) rowPlaces[i] = from.Nullable(ReadGot);
+        }
+        return new(id, keys, from.Bool() ? RequestCodec.ReadPlace(ref from) : null) { Gots = rows };
+    }
+
     private static void BeginGotPage(ByteWriter to, long id, int rows)
     {
         to.Byte(GotPage);
@@ -217,10 +262,7 @@ internal static class ReplyCodec
                 var seen = from.Bytes();
                 var done = new PutReply(id, seen, w, receipts.Read(ref from));
                 return kind == Done ? done : done with { Counter = from.Bool() ? from.Signed() : null, Check = from.Bool() ? ReadCheck(ref from) : null };
-            case Listed:
-                var keys = ImmutableArray.CreateBuilder<StorageKey>(from.ListLength(3));
-                while (keys.Count < keys.Capacity) keys.Add(from.Key());
-                return new ListReply(id, keys.MoveToImmutable(), from.Bool() ? RequestCodec.ReadPlace(ref from) : null);
+            case Listed or ListedRows: return ReadListed(ref from, id, hasRows: kind == ListedRows);
             case Queried or Tallied:
                 PageTally? tally = kind == Tallied ? new(from.Int(), from.Int()) : null;
                 var items = from.List(2, static (ref item) => new QueriedItem(item.Bytes(), item.Nullable(ReadGot)));

@@ -32,6 +32,9 @@ internal static class RequestCodec
     // A flag in the size of a query. A node of 0.15.0 takes it for the largest size.
     private const int CountFlag = 1 << 30;
 
+    // Likewise, the bits from here on in the size of a listing hold its ListContent.
+    private const int ContentShift = 29;
+
     // A flag in the kind, which is always set. The two bits below it hold StaleReads.
     private const byte WantsCodes = 0x80;
     private const int StaleShift = 5, KindMask = (1 << StaleShift) - 1;
@@ -102,7 +105,7 @@ internal static class RequestCodec
             Write(to, list.Place);
             to.Text(list.Bucket);
             to.Bytes(list.Prefix.Span);
-            to.Count(list.Max);
+            to.Count(list.Max | ((int)list.Content << ContentShift));
             Write(to, list.Quorum);
             to.Count(list.TimeoutMs);
             return;
@@ -191,13 +194,7 @@ internal static class RequestCodec
         var id = from.Count();
         if (kind == GetPage) return PageCodec.ReadGets(ref from, id);
         if (kind == PutPage) return PageCodec.ReadPuts(ref from, id);
-        if (kind is List or ListAll)
-            return new ListRequest(
-                id, ReadPlace(ref from), from.Text(), from.Bytes(), from.Int(), ReadQuorum(ref from), from.Int())
-            {
-                SpansBuckets = kind is ListAll,
-                Stale = stale,
-            };
+        if (kind is List or ListAll) return ReadListing(ref from, id) with { SpansBuckets = kind is ListAll, Stale = stale };
         var key = kind == Query ? ItemsCodec.ReadItem(ref from) : from.Key();
         var timeout = from.Int();
         var forwarded = from.Bool();
@@ -223,6 +220,15 @@ internal static class RequestCodec
         var value = isDelete || terms?.Operation is not null ? default : from.KeptBytes();
         var put = new PutRequest(id, key, context, value, isDelete, writeId, quorum, timeout, forwarded, terms);
         return hasContent ? SplitContextField(put) : put;
+    }
+
+    private static ListRequest ReadListing(ref ByteReader from, long id)
+    {
+        var list = new ListRequest(
+            id, ReadPlace(ref from), from.Text(), from.Bytes(), from.Int(), ReadQuorum(ref from), from.Int());
+        var content = (ListContent)(list.Max >> ContentShift);
+        if (content > ListContent.Records) throw new MalformedBytesException("a listing of unknown content");
+        return list with { Max = list.Max & ((1 << ContentShift) - 1), Content = content };
     }
 
     private static PutTerms ReadTerms(ref ByteReader from, out bool isDelete, out bool hasContent)

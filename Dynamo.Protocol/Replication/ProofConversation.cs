@@ -5,11 +5,19 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Protocol;
 
-/// <summary>The items that a coordinator has read from its own store, for a witness to confirm.</summary>
+/// <summary>A page that a coordinator has read from its own store, for a witness to confirm.</summary>
+/// <param name="Names">The coordinator's number of names in the range of the page.</param>
+internal closed record PageClaim(int Names, PageProof Proof);
+
+/// <summary>The page of a query.</summary>
 /// <param name="Item">Any item of the collection.</param>
 /// <param name="Range">The part of the query's range that the page covers.</param>
-/// <param name="Names">The coordinator's number of names in that range.</param>
-internal sealed record PageClaim(StorageKey Item, SortRange Range, int Names, PageProof Proof);
+internal sealed record ItemsClaim(StorageKey Item, SortRange Range, int Names, PageProof Proof) : PageClaim(Names, Proof);
+
+/// <summary>The page of a listing.</summary>
+/// <param name="Keys">Finds the keys of the page, and one more.</param>
+/// <param name="UpTo">The last key that the page covers. Null: it reaches the end of the request's range.</param>
+internal sealed record KeysClaim(KeysRequest Keys, StorageKey? UpTo, int Names, PageProof Proof) : PageClaim(Names, Proof);
 
 /// <summary>The claims that gathered for one witness; answered by <see cref="ProofVerdicts"/>, in the same order.</summary>
 internal sealed record ProofBatch(ImmutableArray<PageClaim> Claims) : StoreRequest;
@@ -31,11 +39,22 @@ internal static class ProofCodec
 
     public static void Write(ByteWriter to, ProofBatch m) => to.List(m.Claims, claim =>
     {
-        to.PlacedKey(claim.Item);
-        ItemsCodec.Write(to, claim.Range);
         to.Count(claim.Names);
         to.Fixed64(claim.Proof.Digests);
         to.Fixed64(claim.Proof.Dead);
+        to.Bool(claim is KeysClaim);
+        switch (claim)
+        {
+            case KeysClaim listed:
+                ReplicaCodec.Write(to, listed.Keys);
+                to.Bool(listed.Keys.IsItemsOnly);
+                to.MaybeKey(listed.UpTo);
+                break;
+            case ItemsClaim queried:
+                to.PlacedKey(queried.Item);
+                ItemsCodec.Write(to, queried.Range);
+                break;
+        }
     });
 
     public static ProofBatch ReadBatch(ref ByteReader from) => new(from.List(MinClaimBytes, ReadClaim));
@@ -46,11 +65,13 @@ internal static class ProofCodec
 
     private static PageClaim ReadClaim(ref ByteReader from)
     {
-        var claim = new PageClaim(
-            from.PlacedKey(), ItemsCodec.ReadRange(ref from), from.Int(), new PageProof(from.Fixed64(), from.Fixed64()));
-        return claim is { Item.IsItem: true, Names: <= PageMerge.MaxKeys }
+        var (names, proof) = (from.Int(), new PageProof(from.Fixed64(), from.Fixed64()));
+        PageClaim claim = from.Bool()
+            ? new KeysClaim(ReplicaCodec.ReadKeysRequest(ref from) with { IsItemsOnly = from.Bool() }, from.MaybeKey(), names, proof)
+            : new ItemsClaim(from.PlacedKey(), ItemsCodec.ReadRange(ref from), names, proof);
+        return names <= PageMerge.MaxKeys && claim is ItemsClaim { Item.IsItem: true } or KeysClaim { Keys.Bucket: not "" }
             ? claim
-            : throw new MalformedBytesException("a claim names no collection, or more items than a page has");
+            : throw new MalformedBytesException("a claim names no collection or bucket, or more records than a page has");
     }
 
     private static ProofVerdict ReadVerdict(ref ByteReader from) =>

@@ -106,6 +106,9 @@ internal sealed record KeysRequest(Token First, Token Last, StorageKey? After, s
 
     /// <summary>An incomplete replica lists the keys that it has.</summary>
     public bool AllowsStale { get; init; }
+
+    /// <summary>Only within a <see cref="KeysClaim"/>: the keys without a sort key are left out.</summary>
+    public bool IsItemsOnly { get; init; }
 }
 
 internal sealed record KeysPage(ReplicaPage Page) : IReplicaPage

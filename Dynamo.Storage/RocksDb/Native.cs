@@ -105,11 +105,11 @@ internal static unsafe partial class Native
     [LibraryImport(Library)] public static partial nint rocksdb_create_iterator_cf(nint db, nint options, nint family);
     [LibraryImport(Library)]
     public static partial void rocksdb_iter_seek(nint iterator, ReadOnlySpan<byte> key, nint length);
-    [LibraryImport(Library)] public static partial byte rocksdb_iter_valid(nint iterator);
+    [LibraryImport(Library), SuppressGCTransition] public static partial byte rocksdb_iter_valid(nint iterator);
     [LibraryImport(Library)] public static partial void rocksdb_iter_next(nint iterator);
     [LibraryImport(Library)] public static partial void rocksdb_iter_prev(nint iterator);
     [LibraryImport(Library)] public static partial void rocksdb_iter_seek_to_last(nint iterator);
-    [LibraryImport(Library)] public static partial byte* rocksdb_iter_key(nint iterator, out nint length);
+    [LibraryImport(Library), SuppressGCTransition] public static partial byte* rocksdb_iter_key(nint iterator, out nint length);
     [LibraryImport(Library)] public static partial byte* rocksdb_iter_value(nint iterator, out nint length);
     [LibraryImport(Library)] public static partial void rocksdb_iter_get_error(nint iterator, ref nint error);
     [LibraryImport(Library)] public static partial void rocksdb_iter_destroy(nint iterator);

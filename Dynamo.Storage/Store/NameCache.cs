@@ -11,8 +11,9 @@ namespace Dynamo.Storage.Store;
 /// <param name="maxBytes">The cache is emptied when it outgrows this.</param>
 internal sealed class NameCache(long maxBytes)
 {
-    // A larger page pays for its seek, and a scan of a large collection would flush the cache.
-    private const int MaxPage = 128;
+    /// <summary>Larger pages fill only the first half of the cache, so that a scan of a large collection does not flush it.</summary>
+    public const int SmallPage = 128;
+
     private const int CollectionBytes = 144;
 
     private readonly Lock _lock = new();
@@ -30,7 +31,6 @@ internal sealed class NameCache(long maxBytes)
     /// <inheritdoc cref="Core.Storage.IStorageEngine.FindItems"/>
     public List<StorageKey>? Find(StorageKey item, SortRange range, int max)
     {
-        if (max > MaxPage) return null;
         if (range.IsEmpty) return [];
         var collection = item.Collection;
         lock (_lock)
@@ -50,7 +50,7 @@ internal sealed class NameCache(long maxBytes)
         ref var version = ref _versions[RowKeys.SliceOf(item.Token)];
         var before = Volatile.Read(ref version);
         var page = read();
-        if (max > MaxPage || range.IsEmpty) return page;
+        if (range.IsEmpty || (max > SmallPage && Volatile.Read(ref _bytes) > maxBytes / 2)) return page;
         var known = page.Count < max ? range : range.UpTo(page[^1].SortKey);
         var run = NameRun.Of(known.Lower, known.Upper, range.IsDescending ? Enumerable.Reverse(page) : page);
         lock (_lock)

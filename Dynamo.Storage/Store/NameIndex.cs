@@ -37,7 +37,8 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     public List<KeySummary> WithPrefix(byte[] plain, int max, bool hasItems)
     {
         var (prefix, page, maxSorted) = (new KeyPrefix(plain), new List<KeySummary>(), (2L * max) + 64);
-        byte[][] starts = hasItems && plain.Length > 0 ? [prefix.Plain, prefix.OfItems] : [plain];
+        if (!hasItems && plain is [>= ItemFormat.Flag, ..]) return page;
+        byte[][] starts = hasItems && plain is [< ItemFormat.Flag, ..] ? [prefix.Plain, prefix.OfItems] : [plain];
         var empty = new EmptySlices(rows, starts, RowKeys.SliceOf(_rest.Last), preloader);
         var (nextScan, scanInterval) = (0, 1);
         for (var slice = FirstSlice; slice <= RowKeys.SliceOf(_rest.Last) && page.Count < max; slice = NextSlice(slice))

@@ -192,8 +192,11 @@ internal class ReplicaStore : IStorageEngine
         List<StorageKey> Read() => new NameIndex(_backend, KeyRange.All).Items(item, range, max);
     }
 
-    public IReadOnlyList<StorageKey>? FindItems(StorageKey item, SortRange range, int max) =>
-        _options.IsDurable ? _names?.Find(item, range, max) : ListItems(item, range, max);
+    public IReadOnlyList<StorageKey>? FindItems(StorageKey item, SortRange range, int max)
+    {
+        if (!_options.IsDurable) return ListItems(item, range, max);
+        return max <= NameCache.SmallPage ? _names?.Find(item, range, max) : null;
+    }
 
     public IReadOnlyList<KeySummary> ListBuckets(KeyRange range, long nowMs, int max) =>
         new NameIndex(_backend, range, _preloader).OnePerBucket(nowMs, max);

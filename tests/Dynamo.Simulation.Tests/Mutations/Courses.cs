@@ -46,6 +46,7 @@ internal static class Courses
         ["ReapedContextsPass"] = new(Rule.TrueConditions, Three with { Grace = TimeSpan.FromSeconds(4) }, PutWithReapedContext),
         ["QueriesReadOneReplica"] = new(Rule.CompleteQueries, Three, run =>
             AskStaleReplica(run, item => new(Verb.Query, Bucket) { Selection = new(item.Collection) })),
+        ["ListingProofsSkipped"] = new(Rule.CompleteListing, Three, PageCourses.ListAfterMissedPuts),
         ["ProofsSkipped"] = new(Rule.CompleteQueries, Three, PageCourses.QueryAfterMissedPuts),
         ["ProofsLackTombstones"] = new(Rule.CompleteQueries, Three, PageCourses.QueryAfterMissedDeletes),
         ["RunsPatchedLate"] = new(Rule.CompleteQueries, Three, PageCourses.QueryBetweenPuts),

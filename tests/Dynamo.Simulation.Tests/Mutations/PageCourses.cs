@@ -17,6 +17,13 @@ internal static class PageCourses
         return run.Check();
     }
 
+    public static IEnumerable<Violation> ListAfterMissedPuts(ScriptedRun run)
+    {
+        LetThirdNodeMiss(run, () => run.Put(Items));
+        run.Send(new Operation(Verb.List, new Key(Workload.Plain, "")));
+        return run.Check();
+    }
+
     public static IEnumerable<Violation> QueryAfterMissedDeletes(ScriptedRun run)
     {
         var puts = run.Send(Items.Select(item => new Operation(Verb.Put, item)));

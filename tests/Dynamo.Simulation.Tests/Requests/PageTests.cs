@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Client.Paging;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 
@@ -14,7 +15,7 @@ public sealed class PageTests
     [InlineData(1, 3)]
     [InlineData(2, 3)]
     [InlineData(3, 5)]
-    public void Queries_and_batches_agree_with_a_model_and_with_gets(int seed, int nodes) => Run(seed, nodes, s =>
+    public void Queries_listings_and_batches_agree_with_a_model_and_with_gets(int seed, int nodes) => Run(seed, nodes, s =>
     {
         var (random, model) = (new Random(seed), Items.ToDictionary(key => key, _ => new List<byte[]>()));
         for (var round = 0; round < 12; round++)
@@ -25,6 +26,12 @@ public sealed class PageTests
             Assert.All(Items, key => Assert.Equal(model[key].Select(Hash).Order(), gets[key].Values.Select(v => Hash(v.ToArray())).Order()));
 
             Assert.Equal(Items.Select(key => Show(gets[key])), s.Await(s.Client.GetBatchAsync(Items)).Select(Show));
+            var found = Items.Where(key => gets[key].IsFound).OrderBy(key => key.ToStorageKey().Token).ToArray();
+            Assert.Equal(found, s.List(ListContent.Keys, max: random.Next(1, 30)).Select(listed => listed.Key));
+            var records = s.List(ListContent.Records, max: random.Next(1, 30));
+            Assert.Equal(found, records.Select(listed => listed.Key));
+            Assert.Contains(records, listed => listed.Record is not null);
+            Assert.All(records, listed => Assert.Equal(Show(gets[listed.Key]), Show(listed.Record ?? gets[listed.Key])));
             foreach (var descending in new[] { false, true })
             {
                 var first = random.Next(20);
@@ -35,6 +42,35 @@ public sealed class PageTests
         }
         Assert.Contains(s.Arrived, message => message is ProofVerdicts proofs && proofs.Verdicts.Contains(ProofVerdict.Equal));
         Assert.Contains(s.Requests, request => request is GetPageRequest);
+    });
+
+    [Fact]
+    public void A_listing_of_items_leaves_out_plain_keys() => Run(1, 3, s =>
+    {
+        s.WriteAll(Items.Append("c").Append("d").Select(key => BulkWrite.Overwrite(key, new byte[1])));
+
+        Assert.Equal(Items.ToHashSet(), [.. s.List(ListContent.Items, max: 7).Select(listed => listed.Key)]);
+    });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_listing_shows_nothing_that_only_a_stale_replica_holds(int stale) => Run(1, 3, s =>
+    {
+        s.Cluster.World.StallsRepair = true;
+        s.WriteAll(Items[..20].Select(key => BulkWrite.Overwrite(key, new byte[1])));
+        var node = s.Cluster.PrimariesOf(Items[0].ToStorageKey())[stale];
+        s.Cluster.Kill(node, losesTail: false);
+        s.Cluster.World.RunFor(TimeSpan.FromSeconds(20));
+        s.WriteAll(Items.Select((key, i) => i < 10 ? BulkWrite.Remove(key) : BulkWrite.Overwrite(key, new byte[2])));
+        s.Cluster.Start(node);
+        s.Cluster.World.RunFor(TimeSpan.FromSeconds(20));
+
+        var records = s.List(ListContent.Records, max: 1000);
+
+        Assert.Equal(Items[10..].ToHashSet(), [.. records.Select(listed => listed.Key)]);
+        Assert.DoesNotContain(records, listed => listed.Record?.Values[0].Length == 1);
     });
 
     [Fact]
@@ -164,6 +200,21 @@ public sealed class PageTests
 
         public void WriteAll(IEnumerable<BulkWrite> writes, BulkOptions? options = null) =>
             Await(Client.WriteAllAsync(writes.ToAsyncEnumerable(), options));
+
+        /// <summary>Lists the partition of the items, because the others would only cost time.</summary>
+        public List<(DynamoKey Key, GetResult? Record)> List(ListContent content, int max)
+        {
+            var all = new List<(DynamoKey, GetResult?)>();
+            var read = Client.PartitionReaderOf("default", default, RequestSettings.Default, content, max);
+            var (first, last) = Client.Ring.Tokens(Client.Ring.PartitionOf(Items[0].ToStorageKey().Token));
+            for (var token = ListToken.Of(new(first, null)); token is not null && ListToken.PlaceOf(token).From.Value <= last.Value;)
+            {
+                var page = Await(read(token));
+                all.AddRange(page.Keys.Select((key, i) => (key, page.Records.ElementAtOrDefault(i))));
+                token = page.Next;
+            }
+            return all;
+        }
 
         public List<DynamoItem> Query(DynamoQuery query)
         {

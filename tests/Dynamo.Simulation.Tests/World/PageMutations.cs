@@ -7,7 +7,7 @@ internal static class PageMutations
 {
     public static object Apply(SimWorld world, object received) => (world.Mutation, received) switch
     {
-        (WireMutation.ProofsSkipped, ProofVerdicts proofs) => Confirmed(proofs),
+        (WireMutation.ProofsSkipped or WireMutation.ListingProofsSkipped, ProofVerdicts proofs) => Confirmed(proofs),
         (WireMutation.ProofsLackTombstones, ProofVerdicts proofs)
             when world.Cluster!.Nodes.Any(node => node.Engine?.Tombstones > 0) => Confirmed(proofs),
         (WireMutation.WitnessesSeeNoKeys, ReadAnswers reads) =>

@@ -440,6 +440,9 @@ public enum WireMutation
     /// <summary>A witness confirms every page of a query.</summary>
     ProofsSkipped,
 
+    /// <summary>A witness confirms every page of a listing.</summary>
+    ListingProofsSkipped,
+
     /// <summary>A witness confirms a page from which only its tombstones differ.</summary>
     ProofsLackTombstones,
 
