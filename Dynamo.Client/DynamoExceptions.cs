@@ -73,7 +73,11 @@ public sealed class DynamoBadContextException(string message) : DynamoException(
 /// The feed can no longer deliver every change after the cursor. Discard what was built from it, and start again at the
 /// beginning.
 /// </summary>
-public sealed class DynamoCursorExpiredException(string message) : DynamoException(message);
+public sealed class DynamoCursorExpiredException(string message) : DynamoException(message)
+{
+    /// <inheritdoc cref="Core.Feeds.FeedRules.IsShortened"/>
+    internal bool IsOfShorterRetention { get; init; }
+}
 
 /// <summary>The nodes tried, the client or the key have too many requests. Nothing was done; try again later.</summary>
 public sealed class DynamoOverloadedException(string message) : DynamoException(message);

@@ -24,16 +24,7 @@ internal static class StaleGet
             : new Outcome.Found(read.Aggregate(inHand, (all, set) => all.Merge(set, conflicts)), Math.Max(1, read.Length));
 
         // A slice is served whatever the store's gaps.
-        async Task<VersionSet?> TryReadAsync(NodeId node)
-        {
-            try
-            {
-                return await ReplicaReads.ReadAsync(context.Replicas.ActorOf(node, NodePaths.Replica)!, key, hintFor: null, timeout);
-            }
-            catch (AskTimeoutException)
-            {
-                return null;
-            }
-        }
+        Task<VersionSet?> TryReadAsync(NodeId node) =>
+            ReplicaReads.ReadAsync(context.Replicas.ActorOf(node, NodePaths.Replica)!, key, hintFor: null, timeout)!.OrNullOnTimeout<VersionSet>();
     }
 }

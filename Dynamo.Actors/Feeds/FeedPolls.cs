@@ -56,7 +56,8 @@ internal sealed class FeedPolls(
     public IWireMessage Answer(FeedRenewal renewal, long monotonicMs)
     {
         var (bucket, feed, nowMs) = (renewal.Bucket, view.State.FeedOf(renewal.Bucket), clock.NowMs);
-        if (FeedRules.WhyEnded(view.State, bucket, renewal.FeedId) is { } cause) return new FeedRefused(cause, IsFinal: true);
+        if (FeedRules.WhyEnded(view.State, bucket, renewal.FeedId) is { } cause)
+            return new FeedRefused(cause, IsFinal: true) { IsOfShorterRetention = FeedRules.IsShortened(view.State, bucket, renewal.FeedId) };
         if (feed.Id != renewal.FeedId || retention.AgesOf(bucket) is not { } ages
             || engine.Feeds.All.GetValueOrDefault(bucket) is not { } index)
             return new FeedRefused($"node {view.Self} has not loaded the feed");

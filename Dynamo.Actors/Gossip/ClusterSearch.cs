@@ -137,7 +137,7 @@ internal sealed class ClusterSearch(
         _firstSeenRound = Seen.Any(seen => seen.IsFormed) ? _firstSeenRound ?? _round : null;
         (_chosen, var reason) = _joining.Choose(Seen, isLate: _round - _firstSeenRound >= 2);
         var text = _joining.Explain(_chosen is null ? reason : $"the cluster {_chosen} has not admitted it");
-        warnings.Raise(Subject, text, long.MaxValue);
+        warnings.Raise(Subject, text, long.MaxValue, _joining.Conditions);
         if (_round <= Lifetime || _chosen is not null || text == _logged) return;
         _logged = text;
         context.GetLogger().Warning("node {0} {1}", own.Self.Id, text);

@@ -70,7 +70,7 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         var (system, log) = (Context.System, Context.GetLogger());
         _settings = settings;
         _random = random;
-        _warnings = new WarningBoard(all => Context.Parent.Tell(new NodeWarnings(all)));
+        _warnings = new WarningBoard(warnings => Context.Parent.Tell(warnings));
         _store = new OwnStore(this, self.Id, settings, engine, Context);
 
         var saved = _store.Opened.State;

@@ -70,6 +70,6 @@ internal sealed class MismatchWatch(
         life.On(new LifeEvent.Rejections(_reported.AreMajority));
         var text = $"{Mismatches.Warning}: node {node.Self.Id} serves no requests until its configuration matches";
         if (!_reported.AreMajority) warnings.Clear("rejected");
-        else if (warnings.Raise("rejected", text, long.MaxValue)) context.GetLogger().Error("{0}", text);
+        else if (warnings.Raise("rejected", text, long.MaxValue, NodeConditions.IsRejected)) context.GetLogger().Error("{0}", text);
     }
 }

@@ -1,14 +1,15 @@
 using System.Collections.Immutable;
 using Akka.Event;
+using Dynamo.Core.Gossip;
 
 namespace Dynamo.Actors.Gossip;
 
 /// <summary>Current warnings for the operator. Each ends when its cause does, or some time after it was last renewed.</summary>
-internal sealed class WarningBoard(Action<ImmutableArray<string>>? changed = null)
+internal sealed class WarningBoard(Action<NodeWarnings>? changed = null)
 {
     // A stranger that keeps changing its name must not fill the memory, or the status.
     private const int Max = 50;
-    private readonly SortedDictionary<string, (string Text, long UntilMs)> _current = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, (string Text, long UntilMs, NodeConditions Code)> _current = new(StringComparer.Ordinal);
 
     public bool IsEmpty => _current.Count == 0;
 
@@ -16,11 +17,11 @@ internal sealed class WarningBoard(Action<ImmutableArray<string>>? changed = nul
 
     /// <summary>Raises a warning in the place of the last one for the same subject, or renews it.</summary>
     /// <returns>True: it is news.</returns>
-    public bool Raise(string subject, string text, long untilMs)
+    public bool Raise(string subject, string text, long untilMs, NodeConditions code = NodeConditions.None)
     {
         var isKnown = _current.TryGetValue(subject, out var known);
         if (!isKnown && _current.Count >= Max) return false;
-        _current[subject] = (text, untilMs);
+        _current[subject] = (text, untilMs, code);
         if (isKnown && known.Text == text) return false;
         Publish();
         return true;
@@ -47,5 +48,5 @@ internal sealed class WarningBoard(Action<ImmutableArray<string>>? changed = nul
         if (over.Length > 0) Publish();
     }
 
-    private void Publish() => changed?.Invoke(All);
+    private void Publish() => changed?.Invoke(new(All, _current.Values.Aggregate(NodeConditions.None, (all, w) => all | w.Code)));
 }

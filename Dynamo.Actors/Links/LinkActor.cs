@@ -212,7 +212,7 @@ internal sealed class LinkActor : BackgroundJob
             }
             catch (AskTimeoutException)
             {
-                throw new LinkException($"a node of {_node.Name} did not respond in time{LinkException.InDoubt}");
+                throw LinkException.InDoubt($"a node of {_node.Name} did not respond in time");
             }
             await _node.SpreadAsync();
             return Report(withState: true);
@@ -309,7 +309,7 @@ internal sealed class LinkActor : BackgroundJob
             }
             catch (Exception e) when (LinkNode.IsTransient(e))
             {
-                response = new AdminRefused(e.Message);
+                response = new AdminRefused(e.Message) { MayHaveTakenEffect = e is LinkException { MayHaveTakenEffect: true } };
             }
             sender.Tell(finish?.Invoke(sender, response) ?? response, ActorRefs.NoSender);
         }

@@ -73,18 +73,12 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
 
         async Task<T> AskAsync<T>(string name, IWireMessage message)
         {
-            try
-            {
-                var response = await node.AskAsync<LinkResponse>(
-                    NodePaths.LinksAt(node.System, address), node.RequestTo(name, message), node.Settings.Links.Timeout);
-                return LinkNode.Expect<T>(PackedMessage.Unpack(response.Body));
-            }
-            catch (AskTimeoutException)
-            {
-                if (message is LinkHello) throw new LinkException($"{name} did not confirm the link{LinkException.InDoubt}");
-                throw new LinkException($"no node responds to node {node.View.Self} at {address}: "
-                    + "check the address that it advertises, firewalls and TLS");
-            }
+            var ask = node.AskAsync<LinkResponse>(
+                NodePaths.LinksAt(node.System, address), node.RequestTo(name, message), node.Settings.Links.Timeout);
+            if (await ask.OrNullOnTimeout() is { } response) return LinkNode.Expect<T>(PackedMessage.Unpack(response.Body));
+            if (message is LinkHello) throw LinkException.InDoubt($"{name} did not confirm the link");
+            throw new LinkException($"no node responds to node {node.View.Self} at {address}: "
+                + "check the address that it advertises, firewalls and TLS");
         }
     }
 
@@ -122,7 +116,7 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
                 links.Values.Select(link =>
                     LinkNode.OrDefaultAsync(link.Channel.BeatAsync<LinkWelcome>(new LinkHello(unlinked)))));
             if (!isGivenUp && welcomes.All(welcome => welcome is null))
-                throw new LinkException($"no linked data centre responds{LinkException.InDoubt}");
+                throw LinkException.InDoubt("no linked data centre responds");
         }
         await node.AdoptAsync(unlinked);
     }

@@ -89,7 +89,7 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
     private IActorRef[] _coordinators = [];
     private ViewChanged? _last;
     private ClockMeasured _clock = new(0, IsOff: false);
-    private ImmutableArray<string> _warnings = [];
+    private NodeWarnings _warnings = NodeWarnings.None;
     private TwoWinnersCounted? _twoWinners;
     private string _http = "";
     private RollbackWatch? _rollbacks;
@@ -157,7 +157,7 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
             case ViewChanged changed: OnView(changed); break;
             case ClockMeasured measured: _clock = measured; break;
             case Expelled expelled: OnExpelled(expelled); break;
-            case NodeWarnings warnings: _warnings = warnings.All; break;
+            case NodeWarnings warnings: _warnings = warnings; break;
             case MismatchedPeers: TellWriters(message); break;
             case ManySiblings many:
                 _siblingWarnings.Raise(many.Bucket, StatusWarnings.Of(many), NowMs + StatusWarnings.SiblingsShownMs);
@@ -285,7 +285,7 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
         _mode.On(ModeEvent.RenewalBegan);
         IActorRef[] children = [.. Context.GetChildren()];
         foreach (var child in children) Context.Stop(Context.Unwatch(child));
-        (_last, _coordinators, _warnings) = (null, [], []);
+        (_last, _coordinators, _warnings) = (null, [], NodeWarnings.None);
         var clock = Context.System.Scheduler;
         var deletes = RecentDeletes.Of(
             state, clock.Now.ToUnixTimeMilliseconds(), clock.MonotonicClock - _startedAt, _settings.Tombstones.Grace);
@@ -449,10 +449,11 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
         var figures = _engine.Figures;
         var pace = _pace.Now;
         var uptime = Context.System.Scheduler.MonotonicClock - _startedAt;
+        var hasHungDisk = HungDisks.IsHung(_engine.CommitAge, _settings.Request.Timeout);
         string?[] warnings =
         [
-            .. _warnings, .. _siblingWarnings.All, .. _gauges.Links.Warnings, _engine.Warning, _storeDamage.Warning,
-            HungDisks.WarningOf(_self.Id, _engine.CommitAge, _settings.Request.Timeout),
+            .. _warnings.All, .. _siblingWarnings.All, .. _gauges.Links.Warnings, _engine.Warning, _storeDamage.Warning,
+            hasHungDisk ? HungDisks.WarningOf(_self.Id) : null,
             StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfMoves(_last?.View),
             StatusWarnings.OfRefills(_last is null ? null : Copies(_last.View)), StatusWarnings.OfLosses(_losses.UpToN),
             StatusWarnings.OfSetAside(_self.Id, _engine.SetAside, _last?.View.State),
@@ -471,6 +472,7 @@ internal sealed class NodeActor : UntypedActor, IWithTimers
             figures.Keys, figures.Bytes, figures.Hints, pace.Share, pace.P99Ms, Mode.SeemsDrained, _clock.LeadMs, _clock.IsOff, _engine.Failure ?? _engine.Space.Refusal ?? "")
         {
             Warnings = [.. warnings.OfType<string>()],
+            Conditions = _warnings.Conditions | (hasHungDisk ? NodeConditions.HasHungDisk : NodeConditions.None),
             Requests = _requests.Now,
             Http = _http,
         };

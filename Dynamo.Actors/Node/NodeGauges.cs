@@ -3,6 +3,7 @@ using Dynamo.Actors.Links;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Links;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
@@ -22,7 +23,7 @@ internal sealed class NodeGauges : IDisposable
         Show("dynamo.store.keys", "{key}", "Keys in the node's store, including tombstones.", () => engine.Figures.Keys);
         Show("dynamo.store.size", "By", "Bytes of keys and records in the node's store.", () => engine.Figures.Bytes);
         Show("dynamo.store.refusing", "{store}", "1 while the store takes no writes (full, failing or hung disk), otherwise 0.",
-            now => now.Status.StoreFailure.Length > 0 || HungDisks.IsReported(now.Status.Node, now.Status.Warnings) ? 1 : 0);
+            now => now.Status.StoreFailure.Length > 0 || now.Status.Conditions.HasFlag(NodeConditions.HasHungDisk) ? 1 : 0);
         Show("dynamo.store.tombstones", "{key}", "Deleted keys that wait to be reaped.", () => engine.Tombstones);
         Show("dynamo.store.disk_used", "By", "Size of the store's files.", () => engine.Disk.UsedBytes);
         Show("dynamo.store.disk_free", "By", "Free space on the store's disk.", () => engine.Disk.FreeBytes);

@@ -3,6 +3,7 @@ using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Access;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -230,15 +231,15 @@ internal static class LocalStart
         if (statuses.All(s => s is { RingEpoch: > 0 } && s.StateHash == statuses[0]!.StateHash && s.Members >= nodes.Count
             && !nodes.Exists(n => s.Unreachable.Contains(new NodeId(n.Name)))))
             return true;
-        string[] waiting = [.. statuses.OfType<NodeStatus>().Select(Readiness.WhyWaiting).OfType<string>()];
+        NodeStatus[] waiting = [.. statuses.OfType<NodeStatus>().Where(status => status.Conditions.HasFlag(NodeConditions.WaitsForCluster))];
         if (waiting.Length == cluster.Present.Count) await InitAsync(admin, NodeAddress.Parse(nodes[0].Address), waiting);
         else Introduce(admin, nodes, statuses);
         return false;
     }
 
     // The folder has all of the cluster's nodes, so no other node can have the cluster that they wait for.
-    private static Task<InitResult> InitAsync(DynamoAdmin admin, NodeAddress contact, string[] warnings) =>
-        Array.Exists(warnings, warning => warning.Contains(Joining.FromCopies, StringComparison.Ordinal))
+    private static Task<InitResult> InitAsync(DynamoAdmin admin, NodeAddress contact, NodeStatus[] waiting) =>
+        Array.Exists(waiting, status => status.Conditions.HasFlag(NodeConditions.WaitsAsCopy))
             ? admin.InitFromCopiesAsync(contact, acceptsAbsent: false, InitLimit)
             : admin.InitAsync(contact, InitLimit);
 

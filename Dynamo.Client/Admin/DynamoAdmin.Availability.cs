@@ -1,3 +1,4 @@
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Replicas;
@@ -109,7 +110,7 @@ public sealed partial class DynamoAdmin
                 return ReplicaHealth.Absent("is down");
             return new ReplicaHealth(null, status.StoreFailure.Length > 0, gaps)
             {
-                HasHungDisk = HungDisks.IsReported(status.Node, status.Warnings),
+                HasHungDisk = status.Conditions.HasFlag(NodeConditions.HasHungDisk),
             };
         }
     }

@@ -106,7 +106,7 @@ public sealed partial class DynamoAdmin
         }
         var status = await NodeQuestions.MaybeAsync(() => _nodes.StatusAsync(member.Address, InitAttempt, cancellation))
             .ConfigureAwait(false);
-        var why = status?.Warnings.FirstOrDefault(warning => warning.StartsWith(Joining.Warning, StringComparison.Ordinal));
+        var why = status is null ? null : Readiness.WhyWaiting(NodeStatus.Of(status));
         throw new DynamoUnavailableException(
             $"the cluster exists, but node {member.Id} has not joined it: it {why ?? "does not respond. Start it again"}");
     }

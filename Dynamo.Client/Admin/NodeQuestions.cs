@@ -176,21 +176,15 @@ internal sealed class NodeQuestions(ActorSystem system)
 
     private async Task<T> AskAsync<T>(IActorRef actor, NodeAddress node, IWireMessage request, TimeSpan timeout, CancellationToken cancellation)
     {
-        try
+        var ask = system.AskFromOutside<IWireMessage>(actor, request, timeout, cancellation);
+        return await ask.OrNullOnTimeout().ConfigureAwait(false) switch
         {
-            return await system.AskFromOutside<IWireMessage>(actor, request, timeout, cancellation).ConfigureAwait(false) switch
-            {
-                T answer => answer,
-                AdminRefused doubt when doubt.Reason.EndsWith(LinkException.InDoubt, StringComparison.Ordinal) =>
-                    throw new DynamoUnavailableException(doubt.Reason) { MayHaveTakenEffect = true },
-                AdminRefused refused => throw new DynamoBadRequestException(refused.Reason),
-                var other => throw new InvalidOperationException($"{node} answered with {other.GetType().Name}"),
-            };
-        }
-        catch (AskTimeoutException)
-        {
-            throw NoAnswer([node], timeout);
-        }
+            null => throw NoAnswer([node], timeout),
+            T answer => answer,
+            AdminRefused { MayHaveTakenEffect: true } doubt => throw new DynamoUnavailableException(doubt.Reason) { MayHaveTakenEffect = true },
+            AdminRefused refused => throw new DynamoBadRequestException(refused.Reason),
+            var other => throw new InvalidOperationException($"{node} answered with {other.GetType().Name}"),
+        };
     }
 
     public DynamoUnavailableException NoAnswer(IEnumerable<NodeAddress> nodes, TimeSpan timeout) =>

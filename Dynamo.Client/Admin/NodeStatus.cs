@@ -1,4 +1,5 @@
 using Dynamo.Core.Clocks;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Ring;
 using Wire = Dynamo.Protocol;
 
@@ -42,6 +43,8 @@ public sealed record NodeStatus(
     /// <summary>Where the node serves HTTP, as http://host:port; empty: it does not, or only for its own machine.</summary>
     public string Http { get; init; } = "";
 
+    internal NodeConditions Conditions { get; init; }
+
     internal static NodeStatus Of(Wire.NodeStatus said) => new(
         said.Node, said.Version, said.ProcessId, TimeSpan.FromMilliseconds(said.UptimeMs), said.Engine, said.RingEpoch, said.Members, said.StateHash, said.Unreachable,
         said.Keys, said.Bytes, said.HintsHeld, said.BackgroundShare, TimeSpan.FromMilliseconds(said.ForegroundP99Ms), said.IsDraining)
@@ -51,6 +54,7 @@ public sealed record NodeStatus(
         IsClockOff = said.IsClockOff,
         StoreFailure = said.StoreFailure,
         Warnings = said.Warnings,
+        Conditions = said.Conditions,
         Requests = new RequestFigures(said.Requests),
         Http = said.Http,
     };

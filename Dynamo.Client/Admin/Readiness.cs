@@ -9,15 +9,15 @@ internal static class Readiness
     /// <returns>Why the node takes no requests, as in "is drained"; null: it takes them.</returns>
     public static string? WhyNot(NodeStatus status) => status switch
     {
-        { RingEpoch: 0 } when status.Warnings.Any(w => w.StartsWith(Mismatches.Warning, StringComparison.Ordinal)) =>
-            $"is {Mismatches.Warning}: its log says why",
+        { RingEpoch: 0 } when status.Conditions.HasFlag(NodeConditions.IsRejected) => $"is {Mismatches.Warning}: its log says why",
         { RingEpoch: 0 } when WhyWaiting(status) is { } waiting => waiting,
         { RingEpoch: 0 } => "has no ring yet, or is confirming its membership",
         { IsDraining: true } => "is drained",
         _ => null,
     };
 
-    /// <returns>Null: the node has a cluster.</returns>
-    public static string? WhyWaiting(NodeStatus status) =>
-        status.Warnings.FirstOrDefault(warning => warning.StartsWith(Joining.Warning, StringComparison.Ordinal));
+    /// <returns>The warning to show, with its cures. Null: the node has a cluster.</returns>
+    public static string? WhyWaiting(NodeStatus status) => status.Conditions.HasFlag(NodeConditions.WaitsForCluster)
+        ? status.Warnings.FirstOrDefault(warning => warning.StartsWith(Joining.Warning, StringComparison.Ordinal), Joining.Warning)
+        : null;
 }

@@ -146,8 +146,8 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         if (!source.HasOlderFeed && response is FeedPolled any && _progress.WhyExpired(any.Report) is not null)
         {
             var renewal = new CursorRenewal(watch.Bucket, members, _progress, timeout);
-            if (await renewal.WhyExpiredAsync(source.Id, any.Report, _sources.Keys).ConfigureAwait(false) is { } reason)
-                throw Expired(reason);
+            if (await renewal.WhyExpiredAsync(source.Id, any.Report, _sources.Keys).ConfigureAwait(false) is { } cause)
+                throw Expired(cause.Reason, cause.IsOfShorterRetention);
             (_availableAt, _known.HasNewLayout) = (members.Now, true);
         }
         if (response is not FeedPolled polled || source.HasOlderFeed)
@@ -183,7 +183,7 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
                 continue;
             }
             foreach (var (key, (state, got)) in read.Keys.Zip(states))
-                if (_recent.TryAdd(new FeedRow(key, state))) changes.Add(new(DynamoKey.Of(key), ResultForm.Get.Of(got)));
+                if (_recent.TryAdd(new FeedRow(key, state))) changes.Add(new(DynamoKey.OfEncoded(watch.Bucket, key.Encoded), ResultForm.Get.Of(got)));
             var served = read.Keys.Take(states.Length).ToHashSet();
             source.Unread = source.Unread.RemoveAll(row => served.Contains(row.Key));
         }
@@ -247,6 +247,7 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         return new DynamoQuorumException(refusal is null ? reason : $"{reason}; {refusal}", needed, had);
     }
 
-    private DynamoCursorExpiredException Expired(string reason) =>
-        new($"the cursor of bucket {watch.Bucket} has expired, because {reason}: start again at the beginning");
+    private DynamoCursorExpiredException Expired(string reason, bool isOfShorterRetention = false) =>
+        new($"the cursor of bucket {watch.Bucket} has expired, because {reason}: start again at the beginning")
+        { IsOfShorterRetention = isOfShorterRetention };
 }

@@ -122,24 +122,15 @@ internal sealed class FeedMembers(
         stop.ThrowIfCancellationRequested();
         if (to is not { } node || !Directory.State.Members.TryGetValue(node, out Member? known)) return null;
         var sentAt = Now;
-        try
-        {
-            var target = NodePaths.Of(system, node, known.Address, NodePaths.Feeds);
-            var limit = Now + DynamoClient.LongestTimeout;
-            var ask = target.AskWhile<IWireMessage>(
-                request, timeout, () => Now < limit && SlowTransfers.Of(system).IsReceivingFrom(target), stop);
-            var response = await system.Outside(ask).ConfigureAwait(false);
-            _heardAt[node] = Now;
-            return response;
-        }
-        catch (AskTimeoutException) when (Reconnects.Of(system)?.HasMovedSince(known.Address, sentAt) == true)
-        {
+        var target = NodePaths.Of(system, node, known.Address, NodePaths.Feeds);
+        var limit = Now + DynamoClient.LongestTimeout;
+        var ask = target.AskWhile<IWireMessage>(
+            request, timeout, () => Now < limit && SlowTransfers.Of(system).IsReceivingFrom(target), stop);
+        var response = await system.Outside(ask.OrNullOnTimeout()).ConfigureAwait(false);
+        if (response is null && Reconnects.Of(system)?.HasMovedSince(known.Address, sentAt) == true)
             return await SendAsync(to, request, timeout).ConfigureAwait(false);
-        }
-        catch (AskTimeoutException)
-        {
-            _heardAt.TryRemove(node, out _);
-            return null;
-        }
+        if (response is null) _heardAt.TryRemove(node, out _);
+        else _heardAt[node] = Now;
+        return response;
     }
 }

@@ -16,9 +16,6 @@ internal static class FeedRules
     public const long MinRetentionMs = 10_000;
     public const long MaxRetentionMs = 365 * 86_400_000L;
 
-    /// <summary>Sequencers recognize this cause by its text, also from nodes of other releases. Do not reword it.</summary>
-    public const string RetentionShortened = "the feed's retention was shortened";
-
     // A feed that is off stays listed.
     private const int MaxEntries = 1000;
 
@@ -54,14 +51,16 @@ internal static class FeedRules
     public static string? WhyEnded(ClusterState state, string bucket, long cursorId)
     {
         var (feed, since) = (state.FeedOf(bucket), new FeedSetting(cursorId, 0).Generation);
-        if (Follows(EntryTag.FeedTurnedOn)) return "the feed was turned on again";
-        if (Follows(EntryTag.FeedShortened)) return RetentionShortened;
+        if (HasChanged(state, bucket, cursorId, EntryTag.FeedTurnedOn)) return "the feed was turned on again";
+        if (IsShortened(state, bucket, cursorId)) return "the feed's retention was shortened";
         if (feed.IsOn && feed.Generation > since && feed.Generation == BootstrapOf(state))
             return "the cluster was rebuilt, or recovered from copies";
         return WhyEnded(feed, cursorId);
-
-        bool Follows(EntryTag change) => feed.IsOn && state.Entries[change, bucket].Version > since;
     }
+
+    /// <summary>The cursor has expired because the retention was shortened, so its positions are still true.</summary>
+    public static bool IsShortened(ClusterState state, string bucket, long cursorId) =>
+        HasChanged(state, bucket, cursorId, EntryTag.FeedShortened) && !HasChanged(state, bucket, cursorId, EntryTag.FeedTurnedOn);
 
     /// <summary>The feeds that a site tells a linked one.</summary>
     public static ImmutableArray<(string Bucket, FeedSetting Feed)> SharedWith(ClusterState state, string self, string peer) =>
@@ -173,4 +172,7 @@ internal static class FeedRules
         : feed.Id == 0 && state.BucketTable.Feeds.Length >= MaxEntries
             ? $"the limit of {MaxEntries} buckets that have or had a feed is reached"
         : null;
+
+    private static bool HasChanged(ClusterState state, string bucket, long cursorId, EntryTag change) =>
+        state.FeedOf(bucket).IsOn && state.Entries[change, bucket].Version > new FeedSetting(cursorId, 0).Generation;
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -15,8 +16,7 @@ internal sealed record Joining(
     /// <summary>Begins the status warning of such a node.</summary>
     public const string Warning = "waits for a cluster";
 
-    /// <summary>The command that the warning of a copy names.</summary>
-    public const string FromCopies = "dynamo admin init --from-copies";
+    private const string FromCopies = "dynamo admin init --from-copies";
 
     private const string Cures = "If it has had data, mount its volume. Otherwise correct dynamo.cluster.seeds, or create "
         + "a new cluster with 'dynamo admin init'";
@@ -25,6 +25,9 @@ internal sealed record Joining(
     /// <param name="node">Null: whichever node the client has reached.</param>
     public static string Refusal(NodeId? node) =>
         $"{(node is null ? "the node" : $"node {node}")} {Warning} ('dynamo admin status' says why). {Cures}";
+
+    /// <summary>The code of the node's status warning.</summary>
+    public NodeConditions Conditions => NodeConditions.WaitsForCluster | (Copy is null ? NodeConditions.None : NodeConditions.WaitsAsCopy);
 
     public NodeAddress[] OtherSeeds => [.. Seeds.Where(seed => seed != Address).Distinct()];
 

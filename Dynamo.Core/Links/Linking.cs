@@ -9,11 +9,11 @@ namespace Dynamo.Core.Links;
 /// <summary>A step across a link was refused or has failed. The message is for the operator.</summary>
 internal sealed class LinkException(string message) : Exception(message)
 {
-    /// <summary>
-    /// Ends the message of an order whose outcome is unknown. Clients tell it from a refusal by these words.
-    /// Never changed.
-    /// </summary>
-    public const string InDoubt = ", but the command may still take effect: see 'dynamo admin status'";
+    public bool MayHaveTakenEffect { get; private init; }
+
+    /// <summary>The failure of an order whose outcome is unknown.</summary>
+    public static LinkException InDoubt(string cause) =>
+        new($"{cause}, but the command may still take effect: see 'dynamo admin status'") { MayHaveTakenEffect = true };
 }
 
 /// <summary>The facts about a cluster that decide whether it can be linked.</summary>

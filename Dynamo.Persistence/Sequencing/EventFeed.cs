@@ -22,9 +22,6 @@ internal interface IEventFeed
 
 internal sealed class EventFeed(IDynamoClient client, IRecords records) : IEventFeed
 {
-    // The feed names the cause of an expiry only in its message.
-    private const string Shortened = $"because {FeedRules.RetentionShortened}";
-
     private static readonly byte[] Prefix = System.Text.Encoding.UTF8.GetBytes(Layout.EventsPrefix);
 
     public IAsyncEnumerable<FeedPage> ChangesAsync(string cursor, CancellationToken stop) => client.WatchAsync(
@@ -46,7 +43,7 @@ internal sealed class EventFeed(IDynamoClient client, IRecords records) : IEvent
         }
         catch (DynamoCursorExpiredException e)
         {
-            return e.Message.Contains(Shortened, StringComparison.Ordinal) ? (old with { FeedId = current.FeedId }).ToText() : null;
+            return e.IsOfShorterRetention ? (old with { FeedId = current.FeedId }).ToText() : null;
         }
     }
 

@@ -27,6 +27,8 @@ internal sealed record NodeStatus(
     /// <summary>What an operator should look at, one sentence each: settings that differ between nodes, nodes that are refused.</summary>
     public ImmutableArray<string> Warnings { get; init; } = [];
 
+    public Core.Gossip.NodeConditions Conditions { get; init; }
+
     public RequestFigures Requests { get; init; } = RequestFigures.None;
 
     /// <summary>Where the node serves HTTP, as others can reach it (http://host:port); empty: it does not, or only its own machine does.</summary>
@@ -94,4 +96,8 @@ internal sealed record ScanPage(ImmutableArray<KeyDigest> Keys, bool IsLast) : I
 internal sealed record BucketSet(string Bucket, long Version) : IWireMessage;
 
 /// <summary>The node refuses an operator's request, with the reason.</summary>
-internal sealed record AdminRefused(string Reason) : IWireMessage;
+internal sealed record AdminRefused(string Reason) : IWireMessage
+{
+    /// <summary>The outcome of the command is unknown.</summary>
+    public bool MayHaveTakenEffect { get; init; }
+}

@@ -63,7 +63,11 @@ internal readonly record struct FeedState(ulong State, GetReply Got);
 internal sealed record FeedStates(ImmutableArray<FeedState> States) : IWireMessage;
 
 /// <param name="IsFinal">The request is invalid in this cluster, so no other member would serve it.</param>
-internal sealed record FeedRefused(string Reason, bool IsFinal = false) : IWireMessage;
+internal sealed record FeedRefused(string Reason, bool IsFinal = false) : IWireMessage
+{
+    /// <inheritdoc cref="FeedRules.IsShortened"/>
+    public bool IsOfShorterRetention { get; init; }
+}
 
 /// <summary>Asks a node for the state of its feed indexes.</summary>
 internal sealed record FeedsRequest : IWireMessage
