@@ -27,9 +27,6 @@ public sealed partial class DynamoBucket<T>
 
     internal IDynamoClient Client => _client;
 
-    /// <summary>In the bucket of a ledger's lines.</summary>
-    internal LinePuts LinePuts => field ??= new(_client.Clock);
-
     /// <summary>What the program has declared for the bucket. Null: it is not a declared bucket.</summary>
     internal Schema.BucketNeeds? Needs { get; private init; }
 

@@ -22,22 +22,6 @@ internal sealed class LedgerLines<TLine>(DynamoCollection<TLine> items)
     public Task<PutResult> PutAsync(PendingLine line, DynamoContext context, RequestSettings? turn, CancellationToken cancellation) =>
         _bucket.Client.PutAsync(KeyOf(line.Id), line.Line, context, _bucket.WithType(MajorityIn(turn)), cancellation);
 
-    /// <summary>Writes the line of an operation that was just applied.</summary>
-    public async Task TryPutAsync(PendingLine line, DynamoContext context, CancellationToken cancellation)
-    {
-        var isStored = new TaskCompletionSource<bool>();
-        _bucket.LinePuts.Add(KeyOf(line.Id), line.Line, isStored.Task);
-        try
-        {
-            var put = await DynamoResult.OfAsync(PutAsync(line, context, turn: null, cancellation)).ConfigureAwait(false);
-            isStored.SetResult(put.IsDone);
-        }
-        finally
-        {
-            isStored.TrySetResult(false);
-        }
-    }
-
     public async Task<bool> AnyAsync(RequestSettings? turn, CancellationToken cancellation) =>
         await items.QueryAsync(all => all with { Limit = 1, ErrorsPerItem = true }, MajorityIn(turn), cancellation)
             .AnyAsync(cancellation).ConfigureAwait(false);
@@ -57,8 +41,6 @@ internal sealed class LedgerLines<TLine>(DynamoCollection<TLine> items)
         // A line that the get finds may be on a minority. The get only keeps the put from adding a sibling.
         async Task<string?> WriteAsync(PendingLine line)
         {
-            var ownPut = _bucket.LinePuts.Take(KeyOf(line.Id), line.Line);
-            if (ownPut is not null && await ownPut.ConfigureAwait(false)) return line.Id;
             var got = await GetAsync(line.Id, turn, cancellation).ConfigureAwait(false);
             await PutAsync(line, got.Context, turn, cancellation).ConfigureAwait(false);
             return line.Id;

@@ -29,7 +29,7 @@ internal sealed class LedgerOperation<T, TLine>(
         {
             // If this put fails, the line stays pending. Reads show it, and the next call writes it.
             var line = Attempt!.Log.Pending[^1];
-            await _lines.TryPutAsync(line, _stored!.Context, cancellation).ConfigureAwait(false);
+            await DynamoResult.OfAsync(_lines.PutAsync(line, _stored!.Context, turn: null, cancellation)).ConfigureAwait(false);
             return new(OperationStatus.Applied, update.Current, hasLine: true, _line);
         }
         if (_pending is not null) return Repeated(update.Current, _lines.Decoded(_pending));

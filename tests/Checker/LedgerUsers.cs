@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Dynamo.Client;
 using Dynamo.Client.Typed;
 
@@ -23,8 +22,6 @@ public sealed class LedgerUsers(Tally tally, int wallets, TimeSpan retryFor, int
     private readonly List<Request> _requests = [];
     private readonly Dictionary<string, int> _lastNumbers = [];
     private readonly List<Violation> _found = [];
-    private readonly bool _sharesLines = int.IsOddInteger(seed);
-    private readonly ConditionalWeakTable<IDynamoClient, DynamoBucket<Line>> _lines = [];
     private int _booked;
 
     /// <summary>The requests that were acknowledged.</summary>
@@ -86,18 +83,16 @@ public sealed class LedgerUsers(Tally tally, int wallets, TimeSpan retryFor, int
     }
 
     // A key, its item, and a key that reads like that item. Each has the same ids, so they must not share lines.
-    private DynamoLedger<Wallet, Line> LedgerOf(IDynamoClient client, string user)
+    private static DynamoLedger<Wallet, Line> LedgerOf(IDynamoClient client, string user)
     {
         var documents = client.Bucket(Bucket, DynamoCodec.Document<Wallet>());
         var lines = client.Bucket(Lines, DynamoCodec.Document<Line>());
-        // Calls through one bucket share their puts of lines.
-        if (_sharesLines) lines = _lines.GetOrAdd(client, lines);
         return user == "u1"
             ? documents.Collection("u0").Ledger("u1", lines, w => w.Log, (w, log) => w with { Log = log })
             : documents.Ledger(user == "u2" ? "u0/u1" : user, lines, w => w.Log, (w, log) => w with { Log = log });
     }
 
-    private async Task<Wallet?> WalletOfAsync(IDynamoClient client, string user)
+    private static async Task<Wallet?> WalletOfAsync(IDynamoClient client, string user)
     {
         var ledger = LedgerOf(client, user);
         return (await ledger.Documents.GetAsync(ledger.Key)).Value;

@@ -13,7 +13,6 @@ public enum LedgerMutation
     LinesAskedFirst,
     LedgerPutsUnconditional,
     FoundLinesSuffice,
-    SentLinesSuffice,
     LineWritesWeak,
     LineReadsWeak,
     PendingLinesUnread,
@@ -133,7 +132,6 @@ public class LedgerModel : DispatchProxy
         _documents[key] = (value, version);
         if (_mutation == LedgerMutation.ClosingDeletes && JsonNode.Parse(value)!["log"]!["closed"] is not null) _documents.Remove(key);
         await StepAsync();
-        _caller.Value!.HasApplied = true;
         return new(ContextOf(version), W: 2, []);
     }
 
@@ -151,7 +149,6 @@ public class LedgerModel : DispatchProxy
     {
         var receipt = new PutResult(ContextOf(1), W: 2, []);
         if (_mutation == LedgerMutation.FoundLinesSuffice && !context.IsNone) return receipt;
-        if (_mutation == LedgerMutation.SentLinesSuffice && _caller.Value!.HasApplied) return receipt;
         foreach (var replica in QuorumOf(settings, LedgerMutation.LineWritesWeak))
         {
             await StepAsync();
@@ -177,8 +174,5 @@ public class LedgerModel : DispatchProxy
     private sealed class Caller
     {
         public HashSet<DynamoKey> LinesBefore { get; set; } = [];
-
-        /// <summary>Its next put of a line is that of its own operation.</summary>
-        public bool HasApplied { get; set; }
     }
 }
