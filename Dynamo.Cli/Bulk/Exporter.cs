@@ -8,7 +8,8 @@ using Dynamo.Protocol;
 namespace Dynamo.Cli.Bulk;
 
 /// <summary>Lists records, reads those that came without their values, and writes all in listing order.</summary>
-internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Retry retry, int inFlight)
+/// <param name="inFlight">The user's limit on the values that are read ahead. Null: full speed.</param>
+internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Retry retry, int? inFlight)
 {
     // A listing costs a request per partition, so more buckets than this share one listing.
     private const int MaxListings = 8;
@@ -25,7 +26,9 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
     private QuorumSurvey Survey => field ??= new(() => dynamo.Ring, (bucket, token) =>
         dynamo.ListPartitionAsync(bucket, default, ListToken.Of(new(token, null)), SettingsOfListing(bucket), max: 1));
 
-    private int MaxChunkKeys => Math.Max(1, inFlight / (ChunksAhead + 1));
+    private int MaxInFlight => inFlight ?? Commands.BulkOptions.MaxInFlight;
+
+    private int MaxChunkKeys => Math.Max(1, MaxInFlight / (ChunksAhead + 1));
 
     public long Exported { get; private set; }
 
@@ -36,7 +39,7 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
     {
         var window = new RequestWindow<(KeyRecord? Record, bool IsLate)>(dynamo.Clock, _concurrency, read =>
         {
-            _concurrency = Math.Clamp(_concurrency + (read.IsLate ? -1 : 1), 1, inFlight);
+            _concurrency = Math.Clamp(_concurrency + (read.IsLate ? -1 : 1), 1, MaxInFlight);
             if (read.Record is not { } record) return;
             // An export has no bucket options, so only the mark tells an import which buckets must have a single winner.
             if (bucket is null && dynamo.IsLinearizable(record.Key.Bucket)) record = record with { IsLinearizable = true };
@@ -44,7 +47,7 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
             Exported++;
         });
         var ahead = new Queue<(DynamoKey[] Keys, Task<(GetResult?[], DateTimeOffset)> Results)>();
-        await foreach (var page in PagesAsync(bucket, prefix, ListContent.Records))
+        await foreach (var page in PagesAsync(bucket, prefix, inFlight is null ? ListContent.Records : ListContent.Keys))
         {
             var listedAt = DateTimeOffset.UtcNow - (dynamo.Now - page.ArrivedAt);
             for (int start = 0, count; start < page.Keys.Count; start += count)

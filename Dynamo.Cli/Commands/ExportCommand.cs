@@ -30,7 +30,7 @@ internal static class ExportCommand
             var path = parsed.GetValue(file)!;
             var dynamo = await bulk.ConnectAsync(parsed, cancellation);
             var retry = new Retry(dynamo.Clock, cancellation) { Limit = bulk.Timeout(parsed) };
-            var exporter = new Exporter(dynamo, bulk.Settings(parsed), retry, bulk.InFlight(parsed) ?? BulkOptions.MaxInFlight);
+            var exporter = new Exporter(dynamo, bulk.Settings(parsed), retry, bulk.InFlight(parsed));
             var (written, kept) = await ExportFile.WriteAsync(path, async output =>
             {
                 await using var progress = path == "-" && !Console.IsOutputRedirected

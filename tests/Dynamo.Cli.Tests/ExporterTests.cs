@@ -37,6 +37,26 @@ public sealed class ExporterTests
         Assert.Equal(2, await ImportAsync(client, moved));
     }
 
+    [Fact]
+    public async Task An_export_reads_no_page_of_values_ahead_of_the_users_limit()
+    {
+        const int items = 100, chunksAhead = 3;
+        await using var cluster = await TestCluster.StartAsync(nodes: 1);
+        var client = await cluster.ConnectAsync();
+        await StoreAsync(version: 1);
+        using var writer = new Recorder(onFirst: () => StoreAsync(version: 2).GetAwaiter().GetResult());
+        var retry = new Retry(client.Clock, CancellationToken.None) { Limit = Timeout };
+
+        await new Exporter(client, new RequestSettings(), retry, inFlight: 1).RunAsync("b", prefix: default, writer);
+
+        Assert.Equal(items, writer.Versions.Count);
+        // Also the chunk that is being written, and the one in the window of single reads.
+        Assert.InRange(writer.Versions.Count(version => version == 1), 1, chunksAhead + 2);
+
+        Task StoreAsync(byte version) => client.WriteAllAsync(
+            Enumerable.Range(0, items).Select(i => BulkWrite.Overwrite(new("c", "b") { Sort = $"{i}" }, new[] { version })));
+    }
+
     private static async Task<KeyRecord[]> ExportAsync(DynamoClient client, string? bucket, string format)
     {
         var retry = new Retry(client.Clock, CancellationToken.None) { Limit = Timeout };
@@ -59,5 +79,21 @@ public sealed class ExporterTests
         var rows = records.Select((record, index) => new Row(new Place(index + 1), Length: 1, record, Error: null));
         await importer.RunAsync(rows.ToAsyncEnumerable(), Assert.Fail);
         return importer.Imported;
+    }
+
+    private sealed class Recorder(Action onFirst) : RecordWriter
+    {
+        public List<byte> Versions { get; } = [];
+
+        public override long Write(KeyRecord record)
+        {
+            if (Versions.Count == 0) onFirst();
+            Versions.Add(record.Values[0].Bytes.Span[0]);
+            return 1;
+        }
+
+        public override void Dispose()
+        {
+        }
     }
 }
