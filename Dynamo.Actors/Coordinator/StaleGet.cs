@@ -25,6 +25,7 @@ internal static class StaleGet
 
         // A slice is served whatever the store's gaps.
         Task<VersionSet?> TryReadAsync(NodeId node) =>
-            ReplicaReads.ReadAsync(context.Replicas.ActorOf(node, NodePaths.Replica)!, key, hintFor: null, timeout)!.OrNullOnTimeout<VersionSet>();
+            ReplicaReads.ReadAsync(context.Replicas.ActorOf(node, NodePaths.Replica)!, key, hintFor: null, timeout)!
+                .OrNullOnTimeout<VersionSet>();
     }
 }

@@ -57,7 +57,10 @@ internal sealed class FeedPolls(
     {
         var (bucket, feed, nowMs) = (renewal.Bucket, view.State.FeedOf(renewal.Bucket), clock.NowMs);
         if (FeedRules.WhyEnded(view.State, bucket, renewal.FeedId) is { } cause)
-            return new FeedRefused(cause, IsFinal: true) { IsOfShorterRetention = FeedRules.IsShortened(view.State, bucket, renewal.FeedId) };
+        {
+            var isShortened = FeedRules.IsShortened(view.State, bucket, renewal.FeedId);
+            return new FeedRefused(cause, IsFinal: true) { IsOfShorterRetention = isShortened };
+        }
         if (feed.Id != renewal.FeedId || retention.AgesOf(bucket) is not { } ages
             || engine.Feeds.All.GetValueOrDefault(bucket) is not { } index)
             return new FeedRefused($"node {view.Self} has not loaded the feed");

@@ -231,7 +231,8 @@ internal static class LocalStart
         if (statuses.All(s => s is { RingEpoch: > 0 } && s.StateHash == statuses[0]!.StateHash && s.Members >= nodes.Count
             && !nodes.Exists(n => s.Unreachable.Contains(new NodeId(n.Name)))))
             return true;
-        NodeStatus[] waiting = [.. statuses.OfType<NodeStatus>().Where(status => status.Conditions.HasFlag(NodeConditions.WaitsForCluster))];
+        NodeStatus[] waiting =
+            [.. statuses.OfType<NodeStatus>().Where(status => status.Conditions.HasFlag(NodeConditions.WaitsForCluster))];
         if (waiting.Length == cluster.Present.Count) await InitAsync(admin, NodeAddress.Parse(nodes[0].Address), waiting);
         else Introduce(admin, nodes, statuses);
         return false;

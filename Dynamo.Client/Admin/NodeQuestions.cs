@@ -181,7 +181,8 @@ internal sealed class NodeQuestions(ActorSystem system)
         {
             null => throw NoAnswer([node], timeout),
             T answer => answer,
-            AdminRefused { MayHaveTakenEffect: true } doubt => throw new DynamoUnavailableException(doubt.Reason) { MayHaveTakenEffect = true },
+            AdminRefused { MayHaveTakenEffect: true } doubt =>
+                throw new DynamoUnavailableException(doubt.Reason) { MayHaveTakenEffect = true },
             AdminRefused refused => throw new DynamoBadRequestException(refused.Reason),
             var other => throw new InvalidOperationException($"{node} answered with {other.GetType().Name}"),
         };

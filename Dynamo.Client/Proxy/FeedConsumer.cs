@@ -183,7 +183,10 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
                 continue;
             }
             foreach (var (key, (state, got)) in read.Keys.Zip(states))
-                if (_recent.TryAdd(new FeedRow(key, state))) changes.Add(new(DynamoKey.OfEncoded(watch.Bucket, key.Encoded), ResultForm.Get.Of(got)));
+            {
+                if (!_recent.TryAdd(new FeedRow(key, state))) continue;
+                changes.Add(new(DynamoKey.OfEncoded(watch.Bucket, key.Encoded), ResultForm.Get.Of(got)));
+            }
             var served = read.Keys.Take(states.Length).ToHashSet();
             source.Unread = source.Unread.RemoveAll(row => served.Contains(row.Key));
         }

@@ -49,7 +49,8 @@ public static class DynamoSchema
             var bucket = client.Bucket(name, codec, resolver);
             return needs is null ? bucket : bucket.Requiring(needs);
         });
-        if (needs is { Linearizable: true } or { Conflicts: ConflictMode.Siblings }) RefuseDisplacement<T>(services, name, keyed: services[^1]);
+        if (needs is { Linearizable: true } or { Conflicts: ConflictMode.Siblings })
+            RefuseDisplacement<T>(services, name, keyed: services[^1]);
         return services.AddSingleton(OnlyBucketOf<T>);
     }
 

@@ -270,7 +270,8 @@ internal static class Samples
             new ItemsClaim(Item, new SortRange([1], [2], IsDescending: true), 20, new(7, 8)),
             new KeysClaim(new(new(1), new(2), Item, "carts", new byte[] { 3 }, 21) { IsItemsOnly = true }, Item, 20, new(7, 8)),
         ]),
-        ["list of records"] = new ClientBatch([new ListRequest(1, default, "b", default, 20, QuorumOverrides.None, 0) { Content = ListContent.Records }]),
+        ["list of records"] =
+            new ClientBatch([new ListRequest(1, default, "b", default, 20, QuorumOverrides.None, 0) { Content = ListContent.Records }]),
         ["listed records"] = new ClientReplies([new ListReply(1, [Item], null) { Gots = [null] }], 7),
         ["page verdicts"] = new ProofVerdicts([ProofVerdict.Equal, ProofVerdict.Differs, ProofVerdict.Abstains]),
         ["get page"] = new ClientBatch([new GetPageRequest(1, [Cart, Item], QuorumOverrides.None, 0) { IsContextOnly = true }]),
