@@ -44,7 +44,7 @@ internal static class AdminCodec
             from.Nodes(), from.Count(), from.Count(), from.Count(), from.Double(), from.Double(), from.Bool())
         { ClockLeadMs = (long)from.Fixed64(), IsClockOff = from.Bool(), StoreFailure = from.Text() };
         var warnings = from.List(1, static (ref item) => item.Text());
-        return from.WithCode(status with { Warnings = warnings, Requests = ReadRequests(ref from), Http = from.Text() });
+        return (status with { Warnings = warnings, Requests = ReadRequests(ref from), Http = from.Text() }).WithCode();
     }
 
     private static RequestFigures ReadRequests(ref ByteReader from)
@@ -111,7 +111,7 @@ internal static class AdminCodec
 
     public static void Write(ByteWriter to, AdminRefused m) => to.Text(m.Reason);
 
-    public static AdminRefused ReadRefused(ref ByteReader from) => from.WithCode(new AdminRefused(from.Text()));
+    public static AdminRefused ReadRefused(ref ByteReader from) => new AdminRefused(from.Text()).WithCode();
 
     public static WriteCause CauseOf(byte cause) =>
         cause <= (byte)WriteCause.Link ? (WriteCause)cause : throw new MalformedBytesException($"unknown cause {cause}");

@@ -1,32 +1,26 @@
 using Dynamo.Core.Gossip;
 using Dynamo.Core.Replicas;
-using Dynamo.Core.Wire;
 
 namespace Dynamo.Protocol;
 
 /// <summary>
-/// Reads the code that may end a refusal or a status. 0.15.0 rejects a message with a code, and no node knows the release of
-/// its caller, so this release sends none. A message without a code gets it from these sentences, which must not change.
+/// Gives a refusal or a status that has crossed the wire its code again. Their formats have no field for one, and no node
+/// knows whether its caller could read a newer format. So these sentences must not change.
 /// </summary>
 internal static class SentenceCodes
 {
-    public static AdminRefused WithCode(this ref ByteReader from, AdminRefused refused) => refused with
+    public static AdminRefused WithCode(this AdminRefused refused) => refused with
     {
-        MayHaveTakenEffect = from.AtEnd
-            ? refused.Reason.EndsWith("the command may still take effect: see 'dynamo admin status'", StringComparison.Ordinal)
-            : from.Bool(),
+        MayHaveTakenEffect =
+            refused.Reason.EndsWith("the command may still take effect: see 'dynamo admin status'", StringComparison.Ordinal),
     };
 
-    public static FeedRefused WithCode(this ref ByteReader from, FeedRefused refused) => refused with
-    {
-        IsOfShorterRetention = from.AtEnd ? refused.Reason == "the feed's retention was shortened" : from.Bool(),
-    };
+    public static FeedRefused WithCode(this FeedRefused refused) =>
+        refused with { IsOfShorterRetention = refused.Reason == "the feed's retention was shortened" };
 
-    public static NodeStatus WithCode(this ref ByteReader from, NodeStatus status) => status with
+    public static NodeStatus WithCode(this NodeStatus status) => status with
     {
-        Conditions = from.AtEnd
-            ? status.Warnings.Aggregate(NodeConditions.None, (all, warning) => all | ConditionsIn(warning, status))
-            : (NodeConditions)from.Byte(),
+        Conditions = status.Warnings.Aggregate(NodeConditions.None, (all, warning) => all | ConditionsIn(warning, status)),
     };
 
     private static NodeConditions ConditionsIn(string warning, NodeStatus status)

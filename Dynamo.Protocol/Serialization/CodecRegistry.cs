@@ -189,7 +189,7 @@ internal static class CodecRegistry
         Form.Of<FeedPolled>("C6.1", FeedCodec.Write, FeedCodec.ReadPolled),
         Form.Of<FeedRead>("C7.1", FeedCodec.Write, FeedCodec.ReadRead),
         Form.Of<FeedStates>("C8.1", FeedCodec.Write, FeedCodec.ReadStates),
-        Form.Of<FeedRefused>("C9.1", FeedCodec.Write, (ref from) => from.WithCode(new FeedRefused(from.Text(), from.Bool()))),
+        Form.Of<FeedRefused>("C9.1", FeedCodec.Write, (ref from) => new FeedRefused(from.Text(), from.Bool()).WithCode()),
         Form.Of<FeedRenewal>("C10.1", FeedCodec.Write, FeedCodec.ReadRenewal),
         Form.Empty("A24.1", FeedsRequest.Instance),
         Form.Of<FeedsReport>("A25.1", FeedCodec.Write, FeedCodec.ReadReport),

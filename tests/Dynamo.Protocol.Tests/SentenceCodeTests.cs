@@ -9,7 +9,7 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Protocol.Tests;
 
-/// <summary>The codes that a node sets survive the wire, and a code that a later release sends wins over the sentence.</summary>
+/// <summary>The codes that a node sets survive the wire.</summary>
 public sealed class SentenceCodeTests
 {
     private static readonly NodeId Node = new("n1");
@@ -19,7 +19,6 @@ public sealed class SentenceCodeTests
     {
         Assert.True(Sent(new AdminRefused(LinkException.InDoubt("no response").Message)).MayHaveTakenEffect);
         Assert.False(Sent(new AdminRefused("no response")).MayHaveTakenEffect);
-        Assert.True(Sent(new AdminRefused("no response"), code: 1).MayHaveTakenEffect);
     }
 
     [Fact]
@@ -32,23 +31,20 @@ public sealed class SentenceCodeTests
         Assert.Equal(NodeConditions.IsRejected, ConditionsAfter($"{Mismatches.Warning}: node n1 serves no requests"));
         Assert.Equal(NodeConditions.HasHungDisk, ConditionsAfter(HungDisks.WarningOf(Node)));
         Assert.Equal(NodeConditions.None, ConditionsAfter("in other words"));
-        Assert.Equal(NodeConditions.IsRejected, ConditionsAfter("in other words", (byte)NodeConditions.IsRejected));
     }
 
-    private static AdminRefused Sent(AdminRefused refused, params byte[] code)
+    private static AdminRefused Sent(AdminRefused refused)
     {
         var to = new ByteWriter();
         AdminCodec.Write(to, refused);
-        to.Append(code);
         var from = new ByteReader(to.ToArray());
         return AdminCodec.ReadRefused(ref from);
     }
 
-    private static NodeConditions ConditionsAfter(string warning, params byte[] code)
+    private static NodeConditions ConditionsAfter(string warning)
     {
         var to = new ByteWriter();
         AdminCodec.Write(to, new NodeStatus(Node, "", 0, 0, "", 0, 0, 0, [], 0, 0, 0, 0, 0, false) { Warnings = [warning] });
-        to.Append(code);
         var from = new ByteReader(to.ToArray());
         return AdminCodec.ReadStatus(ref from).Conditions;
     }
