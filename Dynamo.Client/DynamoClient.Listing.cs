@@ -124,8 +124,9 @@ public sealed partial class DynamoClient
         return async token =>
         {
             var reply = await requests.ReadAsync(ListToken.PlaceOf(token, scope), max).ConfigureAwait(false);
+            var entries = EntriesBucket;
             var keys = bucket == ""
-                ? reply.Keys.Where(key => key.Bucket != EntriesBucket).Select(DynamoKey.Of)
+                ? reply.Keys.Where(key => key.Bucket != entries).Select(DynamoKey.Of)
                 : reply.Keys.Select(key => DynamoKey.OfEncoded(bucket, key.Encoded));
             return new ListPage([.. keys], TokenOf(reply.Next, scope))
             {
