@@ -23,7 +23,9 @@ internal static class KeyScan
         var start = asked.Bucket.Length == 0 ? [] : StorageKey.EncodedStart(asked.Bucket, asked.Prefix.Span);
         if (asked.IsItemsOnly) start = ItemFormat.StartOf(start);
         // One more key tells whether this page is the last.
-        var found = wantsNames ? engine.ListBuckets(range, nowMs, max + 1) : engine.ListKeys(range, start, max + 1);
+        var found = wantsNames
+            ? engine.ListBuckets(range, nowMs, max + 1)
+            : engine.ListKeys(range, start, max + 1, needsSizes: false);
         // Small pages would cross a run of tombstones a few keys per request. The coordinator trims the result.
         if (!wantsNames && found.Count > max && max < PageMerge.MaxKeys && found.Count(k => k.IsLive(nowMs)) <= max / 2)
             return Answer(asked with { Max = PageMerge.MaxKeys }, engine, nowMs);

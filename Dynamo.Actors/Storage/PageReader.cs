@@ -80,7 +80,7 @@ internal sealed class PageReader(IStorageEngine engine, ExpiryClock clock, bool 
         {
             var rest = last is { } key ? request.Range.Past(key.SortKey) : request.Range;
             if (NamesOf(request.Key, rest, count) is not { } names) return null;
-            foreach (var item in Preloading(names, isDigestOnly: request.OmitsItems && engine.HasSlowReads))
+            foreach (var item in Preloading(names, isDigestOnly: request.OmitsItems && CountsByDigests(names)))
             {
                 if (live == read.Size) return PageTo(last);
                 ulong digest;
@@ -233,9 +233,14 @@ internal sealed class PageReader(IStorageEngine engine, ExpiryClock clock, bool 
         return proof;
     }
 
+    // If the first item expires, the others probably do too, and only their records say when.
+    private bool CountsByDigests(IReadOnlyList<StorageKey> items) =>
+        engine.HasSlowReads || (items is [var first, ..] && engine.FindLastingDigest(first) is not null);
+
     // It reads no value from the disk.
     private (ulong Digest, bool IsLive)? StateOf(StorageKey item, long nowMs)
     {
+        if (engine.FindLastingDigest(item) is { } lasting) return (lasting, true);
         if (engine.TryFindEncoded(item, out var cached)) return (cached.Digest, RowWriter.IsLive(cached, nowMs, _content));
         if (!mayWait) return null;
         var summary = engine.Summary(item);

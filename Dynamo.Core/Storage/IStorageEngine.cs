@@ -134,6 +134,10 @@ internal interface IStorageEngine : IDisposable
     /// <inheritdoc cref="Find" path="/returns"/>
     ulong? FindDigest(RecordKey key) => Find(key)?.Digest(key.Key);
 
+    /// <summary>The digest of an own record that has a value without an expiry, and so is live at any time.</summary>
+    /// <returns>Null: the record has no such value, or that is not known without the disk.</returns>
+    ulong? FindLastingDigest(StorageKey key) => null;
+
     /// <summary>Like <see cref="Read"/> of an own record, for a caller that does not decode it.</summary>
     EncodedRecord ReadEncoded(StorageKey key);
 
@@ -234,7 +238,8 @@ internal interface IStorageEngine : IDisposable
 
     /// <summary>The first keys with a prefix, in scan order, deleted keys included. A short page is the last.</summary>
     /// <param name="prefix">See <see cref="StorageKey.EncodedStart"/>. The items of such keys are listed too.</param>
-    IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max);
+    /// <param name="needsSizes">False: a key whose digest is cached may get the size 0.</param>
+    IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max, bool needsSizes = true);
 
     /// <summary>The first items of a collection in a range, deleted ones included. A short page is the last.</summary>
     /// <param name="item">Any item of the collection.</param>

@@ -57,10 +57,10 @@ internal interface IRowReader : IDisposable
     /// <summary>Visits the rows with from &lt;= key &lt; to, in key order or its reverse.</summary>
     void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false);
 
-    /// <summary>Finds ranges without a row, for less than a <see cref="Scan"/> each.</summary>
-    /// <param name="ranges">In the order of their starts.</param>
-    /// <returns>The indexes of some or all empty ranges. Scan the others, which also reports a failure.</returns>
-    IReadOnlyList<int> FindEmpty(Table table, IEnumerable<(byte[] From, byte[] To)> ranges) => [];
+    /// <summary>Visits the rows of several ranges, for less than a <see cref="Scan"/> each. It may stop at any row.</summary>
+    /// <param name="ranges">Disjoint, and in ascending order.</param>
+    /// <returns>The number of ranges that were visited to their ends. Scan the others, which also reports a failure.</returns>
+    int SkipScan(Table table, IEnumerable<(byte[] From, byte[] To)> ranges, RowVisitor visit) => 0;
 }
 
 /// <summary>A key-value engine beneath the store: any thread reads, one thread at a time writes.</summary>

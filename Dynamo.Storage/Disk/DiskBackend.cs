@@ -92,10 +92,10 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false) =>
         Scan(null, table, from, to, visit, isReversed);
 
-    public IReadOnlyList<int> FindEmpty(Table table, IEnumerable<(byte[] From, byte[] To)> ranges)
+    public int SkipScan(Table table, IEnumerable<(byte[] From, byte[] To)> ranges, RowVisitor visit)
     {
         using var use = Use();
-        return use.Backend.FindEmpty(table, _reads.TimingSeeks(ranges));
+        return use.Backend.SkipScan(table, _reads.TimingSeeks(ranges), visit);
     }
 
     public byte[]?[]? TryGetMany(Table table, IReadOnlyList<byte[]> keys)

@@ -11,22 +11,23 @@ internal sealed unsafe partial class RocksDbBackend
     // The iterator has no upper bound. It fails once a single move meets this many deleted rows.
     private const ulong MaxDeletedRows = 128;
 
-    public IReadOnlyList<int> FindEmpty(Table table, IEnumerable<(byte[] From, byte[] To)> ranges)
+    public int SkipScan(Table table, IEnumerable<(byte[] From, byte[] To)> ranges, RowVisitor visit)
     {
         var options = rocksdb_readoptions_create();
         rocksdb_readoptions_set_max_skippable_internal_keys(options, MaxDeletedRows);
         var row = rocksdb_create_iterator_cf(_db, options, _families[(int)table]);
         try
         {
-            List<int> empty = [];
-            foreach (var (index, range) in ranges.Index())
+            var done = 0;
+            foreach (var (from, to) in ranges)
             {
-                if (index == 0 || !TryStepTo(row, range.From)) rocksdb_iter_seek(row, range.From, range.From.Length);
-                if (IsBefore(row, range.To)) continue;
+                if (done == 0 || !TryStepTo(row, from)) rocksdb_iter_seek(row, from, from.Length);
+                for (; IsBefore(row, to); rocksdb_iter_next(row))
+                    if (!visit(KeyAt(row), ValueAt(row))) return done;
                 if (HasFailed(row)) break;
-                empty.Add(index);
+                done++;
             }
-            return empty;
+            return done;
         }
         finally
         {
@@ -46,9 +47,11 @@ internal sealed unsafe partial class RocksDbBackend
         return true;
     }
 
-    private static bool IsBefore(nint row, byte[] key) =>
-        rocksdb_iter_valid(row) != 0
-        && new ReadOnlySpan<byte>(rocksdb_iter_key(row, out var length), (int)length).SequenceCompareTo(key) < 0;
+    private static bool IsBefore(nint row, byte[] key) => rocksdb_iter_valid(row) != 0 && KeyAt(row).SequenceCompareTo(key) < 0;
+
+    private static ReadOnlySpan<byte> KeyAt(nint row) => new(rocksdb_iter_key(row, out var length), (int)length);
+
+    private static ReadOnlySpan<byte> ValueAt(nint row) => new(rocksdb_iter_value(row, out var length), (int)length);
 
     private static bool HasFailed(nint row)
     {

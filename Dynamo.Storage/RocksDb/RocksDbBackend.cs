@@ -268,8 +268,7 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
                 else rocksdb_iter_seek(row, from, from.Length);
                 while (rocksdb_iter_valid(row) != 0)
                 {
-                    var key = new ReadOnlySpan<byte>(rocksdb_iter_key(row, out var length), (int)length);
-                    if (!visit(key, new ReadOnlySpan<byte>(rocksdb_iter_value(row, out length), (int)length))) return;
+                    if (!visit(KeyAt(row), ValueAt(row))) return;
                     if (isReversed) rocksdb_iter_prev(row);
                     else rocksdb_iter_next(row);
                 }

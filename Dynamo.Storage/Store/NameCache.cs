@@ -82,7 +82,7 @@ internal sealed class NameCache(long maxBytes)
                 var isAdded = operation == RowOperation.Put;
                 var token = isAdded
                     ? BinaryPrimitives.ReadUInt64LittleEndian(batch[value])
-                    : (ulong)BinaryPrimitives.ReadUInt16BigEndian(key) << RowKeys.SliceShift;
+                    : (ulong)RowKeys.SliceOfName(key) << RowKeys.SliceShift;
                 _changes.Add((new StorageKey(key[RowKeys.SliceBytes..], new Token(token)), isAdded));
                 if (isAdded) Patch(_changes[^1].Item, isPresent: true);
             }

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Storage.Backend;
@@ -10,7 +9,8 @@ namespace Dynamo.Storage.Store;
 /// slice of the ring. Rare keys are found in the index and sorted. Frequent keys are cheaper to find in the summaries,
 /// which are in token order.
 /// </summary>
-internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? preloader = null)
+/// <param name="cache">Spares the summaries of the keys whose digests it has. Those keys get no size.</param>
+internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? preloader = null, RecordCache? cache = null)
 {
     private const int MinMatchesToScan = 16;
     private const long RowsPerLookup = 4;
@@ -30,6 +30,9 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     private int _preloadedSlices;
     private int _vainSeeks;
 
+    // The keys of the page whose summaries were not read.
+    private int _cachedKeys;
+
     private int FirstSlice { get; } = Math.Max(RowKeys.SliceOf(range.First), RowKeys.SliceOf(range.After?.Token ?? default));
 
     /// <inheritdoc cref="IStorageEngine.ListKeys"/>
@@ -39,11 +42,11 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
         var (prefix, page, maxSorted) = (new KeyPrefix(plain), new List<KeySummary>(), (2L * max) + 64);
         if (!hasItems && plain is [>= ItemFormat.Flag, ..]) return page;
         byte[][] starts = hasItems && plain is [< ItemFormat.Flag, ..] ? [prefix.Plain, prefix.OfItems] : [plain];
-        var empty = new EmptySlices(rows, starts, RowKeys.SliceOf(_rest.Last), preloader);
-        var (nextScan, scanInterval) = (0, 1);
+        var sparse = new SparseSlices(rows, starts, RowKeys.SliceOf(_rest.Last), MinMatchesToScan);
+        var (nextScan, scanInterval, expectsFew) = (0, 1, true);
         for (var slice = FirstSlice; slice <= RowKeys.SliceOf(_rest.Last) && page.Count < max; slice = NextSlice(slice))
         {
-            if (slice >= nextScan && page.Count >= MinMatchesToScan)
+            if (slice >= nextScan && page.Count - _cachedKeys >= Math.Max(MinMatchesToScan, _cachedKeys))
             {
                 var before = page.Count;
                 if (ScanWhileFrequent(slice, prefix, page, max) is not { } last) break;
@@ -53,15 +56,11 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
                 scanInterval = page.Count - before > MinMatchesToScan ? 1 : 4 * scanInterval;
                 nextScan = slice + scanInterval;
             }
-            if (empty.Contains(slice)) continue;
-            PreloadSlices(slice, plain);
-            var matches = new List<StorageKey>();
-            ScanMatches(slice, starts, key =>
-            {
-                matches.Add(key);
-                return matches.Count <= maxSorted;
-            });
-            if (matches.Count == 0) empty.ProbeAfter(slice);
+            // On a slow disk, the parallel seeks of the preloader are faster.
+            if (expectsFew && sparse.NamesIn(slice) is null && preloader is not { IsDiskSlow: true })
+                sparse.ReadFrom(slice, enough: max - page.Count);
+            var matches = sparse.NamesIn(slice) ?? MatchesIn(slice, starts, maxSorted + 1);
+            expectsFew = matches.Count < MinMatchesToScan;
             var left = _rest;
             if (matches.Count >= MinMatchesToScan)
             {
@@ -82,7 +81,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
             {
                 Preload(Math.Min(keys.Length, max - page.Count), index => rows.GetSummary(keys[index]));
                 foreach (var key in keys)
-                    if (page.Count < max && rows.GetSummary(key) is { Exists: true } summary) page.Add(summary.For(key));
+                    if (page.Count < max && SummaryOf(key) is { } summary) page.Add(summary);
             }
         }
         return page;
@@ -138,6 +137,26 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
             });
             return page;
         }
+    }
+
+    /// <returns>Null: the name has no record.</returns>
+    private KeySummary? SummaryOf(StorageKey key)
+    {
+        if (cache?.FindLastingDigest(key) is not { } digest) return rows.GetSummary(key) is { Exists: true } row ? row.For(key) : null;
+        _cachedKeys++;
+        return new(key, digest, Bytes: 0, LiveUntilMs: long.MaxValue);
+    }
+
+    private List<StorageKey> MatchesIn(int slice, byte[][] starts, long max)
+    {
+        PreloadSlices(slice, starts[0]);
+        var matches = new List<StorageKey>();
+        ScanMatches(slice, starts, key =>
+        {
+            matches.Add(key);
+            return matches.Count < max;
+        });
+        return matches;
     }
 
     /// <returns>The last key that was looked at. Null: the page is full, or the range has ended.</returns>
@@ -228,9 +247,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     }
 
     private void ScanNames(byte[] from, byte[] to, Func<StorageKey, bool> visit, bool isReversed = false) =>
-        rows.Scan(Table.Names, from, to, (name, value) => visit(
-            StorageKey.FromEncoded(name[RowKeys.SliceBytes..], new Token(BinaryPrimitives.ReadUInt64LittleEndian(value)))),
-            isReversed);
+        rows.Scan(Table.Names, from, to, (name, token) => visit(RowKeys.KeyInName(name, token)), isReversed);
 
     private void ScanSummaries(int firstSlice, int lastSlice, Func<KeySummary, bool> visit) =>
         ScanSummaryRows(firstSlice, lastSlice, (key, value) => visit(SummaryRow.Read(value).For(RowKeys.KeyIn(key))));

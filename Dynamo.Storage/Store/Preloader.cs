@@ -74,7 +74,7 @@ internal sealed class Preloader(IBackend rows, RecordCache cache, IReadDriver dr
             rows.GetRow(Table.Hints, read.Key);
             return null;
         }
-        if (read.IsDigestOnly) return cache.FindDigest(key) is null ? CacheFill.ReadDigest(rows, cache, key) : null;
+        if (read.IsDigestOnly) return cache.FindDigest(key) is null ? CacheFill.ReadSummary(rows, cache, key).Fill : null;
         return cache.Has(key) ? null : CacheFill.ReadRecord(rows, cache, key).Fill;
     }
 }

@@ -49,17 +49,20 @@ internal sealed class RecordCache : IDisposable
 
     public bool Has(StorageKey key) => ShardOf(key).Has(key);
 
-    public ulong? FindDigest(StorageKey key) => ShardOf(key).FindDigest(key);
+    public ulong? FindDigest(StorageKey key) => ShardOf(key).FindDigest(key)?.Value;
+
+    /// <inheritdoc cref="IStorageEngine.FindLastingDigest"/>
+    public ulong? FindLastingDigest(StorageKey key) => ShardOf(key).FindDigest(key) is { IsLasting: true } found ? found.Value : null;
 
     /// <inheritdoc cref="RecordCacheShard.VersionOf"/>
     public int VersionOf(StorageKey key) => ShardOf(key).VersionOf(key);
 
     /// <inheritdoc cref="RecordCacheShard.Fill"/>
-    public void Fill(StorageKey key, int version, ulong digest, ReadOnlySpan<byte> record, CacheCause cause) =>
+    public void Fill(StorageKey key, int version, CachedDigest digest, ReadOnlySpan<byte> record, CacheCause cause) =>
         ShardOf(key).Fill(key, version, digest, record, cause);
 
     /// <inheritdoc cref="RecordCacheShard.Update"/>
-    public void Update(StorageKey key, ulong digest, ReadOnlySpan<byte> record) =>
+    public void Update(StorageKey key, CachedDigest digest, ReadOnlySpan<byte> record) =>
         ShardOf(key).Update(key, digest, record);
 
     public void Clear()

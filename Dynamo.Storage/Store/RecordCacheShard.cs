@@ -55,7 +55,7 @@ internal sealed class RecordCacheShard(long recordBytes, long digestBytes) : IDi
         lock (_lock) return !_isDisposed && _records.Peek(key).Exists;
     }
 
-    public ulong? FindDigest(StorageKey key)
+    public CachedDigest? FindDigest(StorageKey key)
     {
         lock (_lock) return _isDisposed ? null : _digests.Find(key);
     }
@@ -65,25 +65,25 @@ internal sealed class RecordCacheShard(long recordBytes, long digestBytes) : IDi
 
     /// <summary>Caches the result of a read, unless a commit may have overtaken the read.</summary>
     /// <param name="record">Empty if there is no record (digest 0), or if only the digest was read.</param>
-    public void Fill(StorageKey key, int version, ulong digest, ReadOnlySpan<byte> record, CacheCause cause)
+    public void Fill(StorageKey key, int version, CachedDigest digest, ReadOnlySpan<byte> record, CacheCause cause)
     {
         lock (_lock)
         {
             if (_isDisposed || VersionOf(key) != version) return;
-            _digests.Put(key, digest, isRead: cause == CacheCause.Read && digest != 0);
-            if (!record.IsEmpty || digest == 0) _records.Put(key, digest, record, cause);
+            _digests.Put(key, digest, isRead: cause == CacheCause.Read && digest.Value != 0);
+            if (!record.IsEmpty || digest.Value == 0) _records.Put(key, digest.Value, record, cause);
         }
     }
 
     /// <summary>Caches a committed record. Call before the write is acknowledged.</summary>
-    public void Update(StorageKey key, ulong digest, ReadOnlySpan<byte> record)
+    public void Update(StorageKey key, CachedDigest digest, ReadOnlySpan<byte> record)
     {
         lock (_lock)
         {
             if (_isDisposed) return;
             _versions[key.Token.Value % Stripes]++;
             _digests.Put(key, digest, isRead: false);
-            _records.Put(key, digest, record, CacheCause.Write);
+            _records.Put(key, digest.Value, record, CacheCause.Write);
         }
     }
 

@@ -107,19 +107,24 @@ internal class ReplicaStore : IStorageEngine
     public ulong Digest(RecordKey key)
     {
         if (key.HintFor is not null) return Read(key).Digest(key.Key);
-        if (_cache is null) return _backend.GetSummary(key.Key).Digest;
-        if (_cache.FindDigest(key.Key) is { } cached) return cached;
-        var fill = CacheFill.ReadDigest(_backend, _cache, key.Key);
-        // No record was read, so this is no miss of one.
-        fill.Apply(CacheCause.Preload);
-        return fill.Digest;
+        return _cache?.FindDigest(key.Key) ?? Summary(key.Key).Digest;
     }
 
     public KeySummary Summary(StorageKey key)
     {
-        var row = _backend.GetSummary(key);
+        var row = _cache is null ? _backend.GetSummary(key) : ReadAndCache(_cache);
         return row.For(key) with { DeletedAt = row.DeletedAt };
+
+        SummaryRow ReadAndCache(RecordCache cache)
+        {
+            var (summary, fill) = CacheFill.ReadSummary(_backend, cache, key);
+            // No record was read, so this is no miss of one.
+            fill.Apply(CacheCause.Preload);
+            return summary;
+        }
     }
+
+    public ulong? FindLastingDigest(StorageKey key) => _cache?.FindLastingDigest(key);
 
     public Record? Find(RecordKey key) => _options.IsDurable ? CacheOf(key)?.Find(key.Key) : Read(key);
 
@@ -135,7 +140,7 @@ internal class ReplicaStore : IStorageEngine
         if (_cache.TryFindEncoded(key, out var cached)) return cached;
         var (_, fill) = CacheFill.ReadRecord(_backend, _cache, key);
         fill.Apply(CacheCause.Read);
-        return new(fill.Digest, fill.Row);
+        return new(fill.Digest.Value, fill.Row);
     }
 
     public bool TryFindEncoded(StorageKey key, out EncodedRecord record)
@@ -182,8 +187,8 @@ internal class ReplicaStore : IStorageEngine
     public IReadOnlyList<KeySummary> ScanSummaries(Token first, Token last, StorageKey? after, int max) =>
         _backend.ScanSummaries(first, last, after, max);
 
-    public IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max) =>
-        new NameIndex(_backend, range, _preloader).WithPrefix(prefix, max, HasItems);
+    public IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max, bool needsSizes = true) =>
+        new NameIndex(_backend, range, _preloader, needsSizes ? null : _cache).WithPrefix(prefix, max, HasItems);
 
     public IReadOnlyList<StorageKey> ListItems(StorageKey item, SortRange range, int max)
     {

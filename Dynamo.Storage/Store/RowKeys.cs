@@ -72,6 +72,13 @@ internal static class RowKeys
 
     public static byte[] Name(int slice, ReadOnlySpan<byte> encoded) => [(byte)(slice >> 8), (byte)slice, .. encoded];
 
+    /// <param name="name">See <see cref="Name"/>.</param>
+    /// <param name="token">The value of its row.</param>
+    public static StorageKey KeyInName(ReadOnlySpan<byte> name, ReadOnlySpan<byte> token) =>
+        StorageKey.FromEncoded(name[SliceBytes..], new Token(BinaryPrimitives.ReadUInt64LittleEndian(token)));
+
+    public static int SliceOfName(ReadOnlySpan<byte> name) => BinaryPrimitives.ReadUInt16BigEndian(name);
+
     public static int SliceOf(Token token) => (int)(token.Value >> SliceShift);
 
     /// <summary>The first bytes of a queue's rows in the table Due.</summary>

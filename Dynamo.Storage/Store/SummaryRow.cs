@@ -2,6 +2,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
+using Dynamo.Storage.Cache;
 
 namespace Dynamo.Storage.Store;
 
@@ -21,6 +22,8 @@ internal readonly record struct SummaryRow(ulong Digest, int Bytes, long LiveUnt
     public ulong? CommittedState { get; init; }
 
     public bool Exists => Bytes > 0;
+
+    public CachedDigest Cached => new(Digest, IsLasting: LiveUntilMs == long.MaxValue);
 
     /// <summary>The record is a tombstone in its bucket's own queue.</summary>
     public bool IsRetained => DeletedAt != 0 && FeedAt != 0;

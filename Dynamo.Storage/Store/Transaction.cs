@@ -4,6 +4,7 @@ using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 using Dynamo.Storage.Backend;
+using Dynamo.Storage.Cache;
 
 namespace Dynamo.Storage.Store;
 
@@ -17,7 +18,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
 
     private readonly Dictionary<RecordKey, (Record Before, Record After)> _records = [];
     private readonly Dictionary<string, (long Keys, long Bytes)> _buckets = [];
-    private readonly List<(StorageKey Key, ulong Digest, Range Row)> _written = [];
+    private readonly List<(StorageKey Key, CachedDigest Digest, Range Row)> _written = [];
     private readonly List<RecordChange> _changes = [];
     private readonly List<JournalEntry> _minted = [];
     private readonly CollectionSizes _collections = new(rows, options.MaxCollectionItems);
@@ -232,7 +233,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
         RequeueExpiry(key, before.ExpiresMs, after.ExpiresMs);
         RequeueByCommit(key, before, after);
         if (before.Digest != after.Digest) _changes.Add(RecordChange.Of(key, before.Digest ^ after.Digest));
-        if (cache is not null) _written.Add((key, after.Digest, row));
+        if (cache is not null) _written.Add((key, after.Cached, row));
         if (before.Bytes >= IBackend.MinBlobBytes) State.ReplacedBytes += before.Bytes;
 
         var tombstones = Math.Sign(after.DeletedAt) - Math.Sign(before.DeletedAt);

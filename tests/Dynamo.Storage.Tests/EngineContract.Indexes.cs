@@ -116,6 +116,13 @@ public abstract partial class EngineContract
         {
             var listed = Paged<KeySummary>(last => _engine.ListKeys(range with { After = last?.Key }, prefix, 4));
             Assert.Equal(summaries.Where(s => new KeyPrefix(prefix).Matches(s.Key)), listed);
+            var sizeless = Paged<KeySummary>(last => _engine.ListKeys(range with { After = last?.Key }, prefix, 4, needsSizes: false));
+            Assert.Equal(listed.Select(s => s with { Bytes = 0 }), sizeless.Select(s => s with { Bytes = 0 }));
+        }
+        foreach (var summary in summaries)
+        {
+            if (_engine.FindLastingDigest(summary.Key) is { } lasting)
+                Assert.Equal((summary.Digest, long.MaxValue), (lasting, summary.LiveUntilMs));
         }
         foreach (var some in summaries.Chunk(3))
         {

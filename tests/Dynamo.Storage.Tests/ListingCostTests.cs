@@ -58,8 +58,8 @@ public sealed class ListingCostTests : IDisposable
 
         Assert.Single(new NameIndex(rows, KeyRange.All).WithPrefix(prefix, 25, hasItems: true));
 
-        const int slices = 4096, slicesPerProbe = 64, prefixes = 2;
-        Assert.InRange(rows.Scans, 1, prefixes * ((slices / slicesPerProbe) + 1));
+        const int slices = 4096, slicesPerSkipScan = 64;
+        Assert.Equal(slices / slicesPerSkipScan, rows.Scans);
     }
 
     public void Dispose() => _folder.Dispose();
@@ -100,8 +100,11 @@ public sealed class ListingCostTests : IDisposable
             });
         }
 
-        public IReadOnlyList<int> FindEmpty(Table table, IEnumerable<(byte[] From, byte[] To)> ranges) =>
-            inner.FindEmpty(table, ranges);
+        public int SkipScan(Table table, IEnumerable<(byte[] From, byte[] To)> ranges, RowVisitor visit)
+        {
+            Scans++;
+            return inner.SkipScan(table, ranges, visit);
+        }
 
         public void Dispose() => store.Dispose();
     }

@@ -58,7 +58,7 @@ public sealed class RecordCacheTests : IDisposable
         {
             var padding = new string('x', random.Next(random.Next(9) == 0 ? cacheBytes / 2 : 200));
             stored[key] = random.Next(12) == 0 ? (null, 0) : ($"{step}{padding}", step);
-            cache.Update(key, stored[key].Digest, RowOf(stored[key].Value));
+            cache.Update(key, new(stored[key].Digest), RowOf(stored[key].Value));
         }
 
         Action BeginRead(StorageKey key)
@@ -66,7 +66,7 @@ public sealed class RecordCacheTests : IDisposable
             var (version, read) = (cache.VersionOf(key), stored[key]);
             var row = random.Next(4) == 0 ? [] : RowOf(read.Value);
             var cause = random.Next(2) == 0 ? CacheCause.Read : CacheCause.Preload;
-            return () => cache.Fill(key, version, read.Digest, row, cause);
+            return () => cache.Fill(key, version, new(read.Digest), row, cause);
         }
 
         void EndRead(int index)
@@ -96,16 +96,16 @@ public sealed class RecordCacheTests : IDisposable
     [InlineData(false, true)]
     public void An_import_leaves_the_hot_records_and_their_digests(bool isPreloaded, bool isRead)
     {
-        foreach (var key in KeysOf("old", 2 * KeysOfLarge)) _large.Update(key, 1, Row);
+        foreach (var key in KeysOf("old", 2 * KeysOfLarge)) _large.Update(key, new(1), Row);
         var hot = KeysOf("hot", KeysOfLarge / 8);
         for (var round = 0; round < 4; round++) Array.ForEach(hot, Read);
 
         foreach (var key in KeysOf("new", 10 * KeysOfLarge))
         {
-            if (isPreloaded) _large.Fill(key, _large.VersionOf(key), 0, [], CacheCause.Preload);
-            if (isRead) _large.Fill(key, _large.VersionOf(key), 0, [], CacheCause.Read);
+            if (isPreloaded) _large.Fill(key, _large.VersionOf(key), new(0), [], CacheCause.Preload);
+            if (isRead) _large.Fill(key, _large.VersionOf(key), new(0), [], CacheCause.Read);
             _large.Peek(key);
-            _large.Update(key, 1, Row);
+            _large.Update(key, new(1), Row);
             if (isRead) Read(key);
         }
 
@@ -124,7 +124,7 @@ public sealed class RecordCacheTests : IDisposable
         foreach (var key in KeysOf("scanned", 10 * KeysOfLarge))
         {
             Read(key);
-            if (overwrites) _large.Update(key, 2, Row);
+            if (overwrites) _large.Update(key, new(2), Row);
         }
 
         Assert.All(hot, key => Assert.True(_large.Has(key)));
@@ -146,9 +146,9 @@ public sealed class RecordCacheTests : IDisposable
     {
         var (preloaded, written) = (StorageKey.Of("b"), StorageKey.Of("c"));
         Read(Key);
-        _large.Fill(preloaded, _large.VersionOf(preloaded), 1, Row, CacheCause.Preload);
+        _large.Fill(preloaded, _large.VersionOf(preloaded), new(1), Row, CacheCause.Preload);
         Read(preloaded);
-        _large.Update(written, 1, Row);
+        _large.Update(written, new(1), Row);
         _large.Peek(written);
         Assert.Equal((0, 2), (_large.Hits, _large.Misses));
 
@@ -160,11 +160,11 @@ public sealed class RecordCacheTests : IDisposable
     [Fact]
     public void A_disposed_cache_holds_nothing()
     {
-        _cache.Update(Key, 1, RowOf("old"));
+        _cache.Update(Key, new(1), RowOf("old"));
 
         _cache.Dispose();
-        _cache.Update(Key, 2, RowOf("new"));
-        _cache.Fill(Key, _cache.VersionOf(Key), 2, RowOf("new"), CacheCause.Read);
+        _cache.Update(Key, new(2), RowOf("new"));
+        _cache.Fill(Key, _cache.VersionOf(Key), new(2), RowOf("new"), CacheCause.Read);
 
         Assert.Equal((null, null, false), (_cache.Find(Key), _cache.FindDigest(Key), _cache.Has(Key)));
     }
@@ -187,22 +187,22 @@ public sealed class RecordCacheTests : IDisposable
     public void A_read_that_a_commit_has_overtaken_is_not_cached()
     {
         var version = _cache.VersionOf(Key);
-        _cache.Update(Key, 2, RowOf("new"));
-        _cache.Fill(Key, version, 1, RowOf("old"), CacheCause.Read);
+        _cache.Update(Key, new(2), RowOf("new"));
+        _cache.Fill(Key, version, new(1), RowOf("old"), CacheCause.Read);
         Assert.Equal("new", Given.Text(_cache.Find(Key)!.Versions));
 
         version = _cache.VersionOf(Key);
         _cache.Clear();
-        _cache.Fill(Key, version, 1, RowOf("old"), CacheCause.Read);
+        _cache.Fill(Key, version, new(1), RowOf("old"), CacheCause.Read);
         Assert.Null(_cache.FindDigest(Key));
     }
 
     [Fact]
     public void A_digest_alone_is_no_record_unless_it_says_that_there_is_none()
     {
-        _cache.Fill(Key, _cache.VersionOf(Key), 7, [], CacheCause.Read);
+        _cache.Fill(Key, _cache.VersionOf(Key), new(7), [], CacheCause.Read);
         Assert.Equal((7UL, null), (_cache.FindDigest(Key), _cache.Find(Key)));
-        _cache.Update(Key, 0, []);
+        _cache.Update(Key, new(0), []);
         Assert.Equal((0UL, Record.None), (_cache.FindDigest(Key), _cache.Find(Key)));
     }
 
@@ -211,7 +211,7 @@ public sealed class RecordCacheTests : IDisposable
     {
         var items = Enumerable.Range(0, KeysOfLarge / 2)
             .ToDictionary(i => Key.WithSortKey(BitConverter.GetBytes(i)), i => $"{i}".PadRight(ValueBytes));
-        foreach (var (key, value) in items) _large.Update(key, 1, RowOf(value));
+        foreach (var (key, value) in items) _large.Update(key, new(1), RowOf(value));
 
         Assert.All(items, item => Assert.Equal(item.Value, Given.Text(_large.Find(item.Key)!.Versions)));
         _large.Clear();
@@ -220,7 +220,7 @@ public sealed class RecordCacheTests : IDisposable
 
     private void Read(StorageKey key)
     {
-        if (_large.Find(key) is null) _large.Fill(key, _large.VersionOf(key), 1, Row, CacheCause.Read);
+        if (_large.Find(key) is null) _large.Fill(key, _large.VersionOf(key), new(1), Row, CacheCause.Read);
     }
 
     private static StorageKey[] KeysOf(string prefix, int count) =>

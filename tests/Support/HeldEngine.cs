@@ -268,7 +268,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public IReadOnlyList<StorageKey> ListItems(StorageKey item, SortRange range, int max) => inner.ListItems(item, range, max);
 
-    public IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max) => inner.ListKeys(range, prefix, max);
+    public IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max, bool needsSizes = true) =>
+        inner.ListKeys(range, prefix, max, needsSizes);
 
     public IReadOnlyList<KeySummary> ListBuckets(KeyRange range, long nowMs, int max) => inner.ListBuckets(range, nowMs, max);
 

@@ -5,27 +5,32 @@ using Dynamo.Tests.Support;
 namespace Dynamo.Storage.Tests;
 
 /// <summary>The skip scan of RocksDB.</summary>
-public sealed class EmptyRangeTests : IDisposable
+public sealed class SkipScanTests : IDisposable
 {
     private const int Slices = 300;
     private readonly TempFolder _folder = new();
     private readonly HashSet<(int Slice, int Prefix)> _stored = [];
     private readonly RocksDbBackend _rows;
 
-    public EmptyRangeTests() => _rows = new(_folder.At("db"), new MemoryBudget(MemoryBudget.Min), OpenMode.Writable);
+    public SkipScanTests() => _rows = new(_folder.At("db"), new MemoryBudget(MemoryBudget.Min), OpenMode.Writable);
 
     // With many prefixes, the rows between two ranges are too many to step over.
     [Theory]
     [InlineData(2, 100)]
     [InlineData(20, 2000)]
-    public void All_empty_ranges_are_found_in_files_and_in_memory(int prefixes, int edits)
+    public void The_rows_of_all_ranges_are_found_in_files_and_in_memory(int prefixes, int edits)
     {
         var random = new Random(1);
         for (var round = 0; round < 5; round++)
         {
             Toggle(Enumerable.Range(0, edits).Select(_ => (random.Next(Slices), random.Next(prefixes))));
             if (round % 2 == 1) _rows.Compact(spareBytes: 0);
-            for (var prefix = 0; prefix < prefixes; prefix++) Assert.Equal(EmptySlices(prefix), FindEmpty(prefix));
+            for (var prefix = 0; prefix < prefixes; prefix++)
+            {
+                var (found, wholeRanges) = Scan(prefix);
+                Assert.Equal(SlicesWith(prefix), found);
+                Assert.Equal(Slices, wholeRanges);
+            }
         }
     }
 
@@ -37,7 +42,21 @@ public sealed class EmptyRangeTests : IDisposable
         Toggle([(crowded - 1, 1), .. deleted, (crowded + 1, 0)]);
         Toggle(deleted);
 
-        Assert.Equal(Enumerable.Range(0, crowded), FindEmpty(prefix: 0));
+        var (found, wholeRanges) = Scan(prefix: 0);
+
+        Assert.Empty(found);
+        Assert.Equal(crowded, wholeRanges);
+    }
+
+    [Fact]
+    public void The_range_in_which_the_visitor_stops_is_not_whole()
+    {
+        Toggle([(3, 0), (7, 0), (9, 0)]);
+
+        var (found, wholeRanges) = Scan(prefix: 0, max: 2);
+
+        Assert.Equal([3, 7], found);
+        Assert.Equal(7, wholeRanges);
     }
 
     public void Dispose()
@@ -48,11 +67,18 @@ public sealed class EmptyRangeTests : IDisposable
 
     private static byte[] StartOf(int slice, int prefix) => [(byte)(slice >> 8), (byte)slice, (byte)prefix];
 
-    private IEnumerable<int> EmptySlices(int prefix) =>
-        Enumerable.Range(0, Slices).Where(slice => !_stored.Contains((slice, prefix)));
+    private IEnumerable<int> SlicesWith(int prefix) => Enumerable.Range(0, Slices).Where(slice => _stored.Contains((slice, prefix)));
 
-    private IReadOnlyList<int> FindEmpty(int prefix) => _rows.FindEmpty(
-        Table.Names, Enumerable.Range(0, Slices).Select(slice => (StartOf(slice, prefix), StartOf(slice, prefix + 1))));
+    private (List<int> Found, int WholeRanges) Scan(int prefix, int max = int.MaxValue)
+    {
+        List<int> found = [];
+        var ranges = Enumerable.Range(0, Slices).Select(slice => (StartOf(slice, prefix), StartOf(slice, prefix + 1)));
+        return (found, _rows.SkipScan(Table.Names, ranges, (key, _) =>
+        {
+            found.Add((key[0] << 8) | key[1]);
+            return found.Count < max;
+        }));
+    }
 
     // Deletes the rows that exist, and writes the others.
     private void Toggle(IEnumerable<(int Slice, int Prefix)> rows)
