@@ -15,6 +15,9 @@ public sealed partial class DynamoClient
     // Items that the replicas disagree on are read this many at a time.
     private const int ItemGetsAtOnce = 8;
 
+    // A filter that has dropped so many items of a page reads the next reply while it judges one.
+    private const int MinMissesToReadAhead = 500;
+
     /// <summary>
     /// Reads the items of one collection in the order of their sort keys, page by page, with bounded memory. Each page
     /// needs R primaries. An item that exists throughout is returned once; the items are no snapshot.
@@ -81,11 +84,14 @@ public sealed partial class DynamoClient
         var (items, bytes, mayBeStale, began) = (new List<DynamoItem>(), 0L, false, Now);
         var (isTorn, examined, counted) = (false, 0L, 0L);
         var servedBy = default((NodeId, ulong));
+        Task<QueryReply>? ahead = null;
         for (var dead = 0; ; isTorn = true)
         {
-            var request = new QueryRequest(0, least, range, RequestSize(max - items.Count, dead), asked, 0)
-            { Stale = asked.Stale, WantsTally = true, IsCount = query.IsCount };
-            var reply = await AskAsync(ResultForm.Query, request, asked, cancellation).ConfigureAwait(false);
+            var reply = await (ahead ?? AskItemsAsync(range, RequestSize(max - items.Count, dead))).ConfigureAwait(false);
+            var readsAhead = query.Filter is not null && dead >= MinMissesToReadAhead && !reply.ScannedTo.IsEmpty;
+            ahead = readsAhead ? AskItemsAsync(range.Past(reply.ScannedTo.Span), KeysPerPage) : null;
+            // The thread that completes calls sends that request only when it is done.
+            if (readsAhead) await Clock.Yield();
             mayBeStale |= reply.MayBeStale;
             servedBy = reply.ServedBy;
             examined += reply.Tally?.Examined ?? reply.Items.Length;
@@ -110,6 +116,12 @@ public sealed partial class DynamoClient
             }
             if (reply.ScannedTo.IsEmpty || IsFull() || IsLate()) return PageTo(reply.ScannedTo);
             range = range.Past(reply.ScannedTo.Span);
+        }
+
+        Task<QueryReply> AskItemsAsync(SortRange rest, int size)
+        {
+            var request = new QueryRequest(0, least, rest, size, asked, 0) { Stale = asked.Stale, WantsTally = true, IsCount = query.IsCount };
+            return AskAsync(ResultForm.Query, request, asked, cancellation);
         }
 
         bool IsFull() => items.Count + counted >= max || bytes >= MaxPageBytes;

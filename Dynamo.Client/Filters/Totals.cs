@@ -1,3 +1,4 @@
+using Dynamo.Client.Timing;
 using Dynamo.Core.Filters;
 using Dynamo.Core.Listing;
 
@@ -17,7 +18,8 @@ internal static class Totals
         _ = query.ToRange();
         var (total, fresh) = (new Total(filter.Values.SummedPaths), RequestSettings.Fresh(settings));
         var all = query with { Limit = PageMerge.MaxKeys, Filter = null, IsCount = filter.Values.IsEmpty };
-        await foreach (var page in PagesAsync(token => client.QueryPageAsync(all, token, fresh, cancellation)).ConfigureAwait(false))
+        var pages = PagesAsync(client.Clock, token => client.QueryPageAsync(all, token, fresh, cancellation));
+        await foreach (var page in pages.ConfigureAwait(false))
         {
             total.Examined += page.Examined;
             total.Count += page.Counted;
@@ -28,12 +30,14 @@ internal static class Totals
     }
 
     /// <summary>Reads each page, by its token, while the caller judges the one before.</summary>
-    public static async IAsyncEnumerable<QueryPage> PagesAsync(Func<string, Task<QueryPage>> read)
+    public static async IAsyncEnumerable<QueryPage> PagesAsync(ClientClock clock, Func<string, Task<QueryPage>> read)
     {
         for (var reading = read(""); reading is not null;)
         {
             var page = await reading.ConfigureAwait(false);
             reading = page.Next is { } next ? read(next) : null;
+            // The thread that completes calls sends the next one only when it is done.
+            if (reading is not null && page.Items.Count > 0) await clock.Yield();
             yield return page;
         }
     }

@@ -16,7 +16,7 @@ internal static class LookupTotal
         var all = query with { Limit = PageMerge.MaxKeys, Filter = null, CatchUp = true, AllowStale = false };
         // A record whose sort field changes between two pages may be in both.
         var counted = new HashSet<UInt128>();
-        await foreach (var page in Totals.PagesAsync(ReadPageAsync).ConfigureAwait(false))
+        await foreach (var page in Totals.PagesAsync(client.Clock, ReadPageAsync).ConfigureAwait(false))
         {
             total.Examined += page.Examined;
             foreach (var item in page.Items.Where(item => counted.Add(HashOf(item.Key)))) filter.AddTo(total, item);

@@ -159,6 +159,30 @@ public sealed class QueryTests
         Assert.InRange(total.Examined, 1200, 1500);
     });
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(1000)]
+    public void A_filter_that_reads_ahead_returns_each_match_once(int pageSize) => Run(s =>
+    {
+        int[] matches = [5, 1400, 1401, 1402, 1403, 2999, 3499];
+        for (var i = 0; i < 3500; i++)
+        {
+            var json = matches.Contains(i) ? "{\"n\":1}"u8.ToArray() : "{}"u8.ToArray();
+            s.Store(Sort(i), VersionSet.Of(new Write(CausalContext.Empty, json, false, 0, 0), new(new(new(1), 1), 1)), s.Nodes);
+        }
+        var query = new DynamoQuery("c") { Filter = RecordFilter.Of(["n=1"], []), Limit = pageSize };
+        List<string> found = [];
+
+        for (var token = ""; token is not null;)
+        {
+            (var items, token) = s.Cluster.Run(s.Client.QueryPageAsync(query, token), Limit);
+            Assert.InRange(items.Count, 0, pageSize);
+            found.AddRange(items.Select(item => item.Sort.ToString()));
+        }
+
+        Assert.Equal(matches.Select(Sort), found);
+    });
+
     [Fact]
     public void A_count_transfers_no_values() => Run(s =>
     {
