@@ -44,8 +44,9 @@ internal record IndexedRecord(DynamoChange Change, DynamoKey[] Entries, bool IsC
     public bool Matches(DynamoItem entry) => Array.IndexOf(Entries, entry.Key) >= 0;
 
     /// <summary>The record's entries under the term of another entry.</summary>
-    public IEnumerable<DynamoKey> EntriesBeside(DynamoItem entry) =>
-        Entries.Where(own => own.Bytes.Span.SequenceEqual(entry.Key.Bytes.Span));
+    public IEnumerable<DynamoKey> EntriesBeside(DynamoItem entry) => Entries.Where(own => AreOfOneTerm(own, entry.Key));
+
+    public static bool AreOfOneTerm(DynamoKey entry, DynamoKey other) => entry == other || entry.Bytes.Span.SequenceEqual(other.Bytes.Span);
 
     public bool Disproves(DynamoItem entry) => IsCertain && !Matches(entry);
 }

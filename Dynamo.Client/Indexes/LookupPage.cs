@@ -38,7 +38,7 @@ internal sealed class LookupPage(DynamoQuery query, string token, Func<IndexedRe
         if (record is not null && !_found.ContainsKey(record.Change.Key) && PlaceOf(record, entry) is { } placed && filter(record))
         {
             _found[record.Change.Key] = placed;
-            _ahead.Add(placed);
+            if (placed.Entry != entry.Key) _ahead.Add(placed);
             _bytes += ResultSize.Of(record.Change.Result);
         }
         else
@@ -46,7 +46,7 @@ internal sealed class LookupPage(DynamoQuery query, string token, Func<IndexedRe
             Skipped++;
             if (record is null) _dead++;
         }
-        _ahead.RemoveAll(found => Compare(found.Entry, entry.Key) <= 0);
+        if (_ahead.Count > 0) Reach(entry.Key);
     }
 
     /// <param name="next">The token that follows the scan; null: it has reached the end of the bounds.</param>
@@ -67,6 +67,8 @@ internal sealed class LookupPage(DynamoQuery query, string token, Func<IndexedRe
 
     private static ReadOnlySpan<byte> SortOf(DynamoKey entry) => entry.Sort.GetValueOrDefault().Bytes.Span;
 
+    private void Reach(DynamoKey entry) => _ahead.RemoveAll(found => Compare(found.Entry, entry) <= 0);
+
     private int Compare(DynamoKey one, DynamoKey other) =>
         query.Descending ? SortOf(other).SequenceCompareTo(SortOf(one)) : SortOf(one).SequenceCompareTo(SortOf(other));
 
@@ -74,8 +76,11 @@ internal sealed class LookupPage(DynamoQuery query, string token, Func<IndexedRe
     private Placed? PlaceOf(IndexedRecord record, DynamoItem met)
     {
         DynamoKey? first = null;
-        foreach (var entry in record.EntriesBeside(met))
-            if (_bounds.Contains(SortOf(entry)) && (first is null || Compare(entry, first.Value) < 0)) first = entry;
+        foreach (var entry in record.Entries)
+        {
+            if (!IndexedRecord.AreOfOneTerm(entry, met.Key) || !_bounds.Contains(SortOf(entry))) continue;
+            if (first is null || Compare(entry, first.Value) < 0) first = entry;
+        }
         return first is { } place && _unread.Contains(SortOf(place)) ? new(place, record) : null;
     }
 

@@ -18,6 +18,10 @@ internal static partial class IndexBucket
 
     private const int HashBytes = 16;
 
+    // Setting one up costs more than hashing a key.
+    [ThreadStatic]
+    private static IncrementalHash? t_sha;
+
     public static string Of(string site) =>
         Prefix + (Prefix.Length + site.Length <= StorageKey.MaxBucketBytes ? site : HashOf(Encoding.UTF8.GetBytes(site)));
 
@@ -39,7 +43,14 @@ internal static partial class IndexBucket
     /// <summary>
     /// Fits terms and keys of any length into a key. Users choose both, so collisions must be hard to find.
     /// </summary>
-    public static string HashOf(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes), 0, HashBytes);
+    public static string HashOf(ReadOnlySpan<byte> bytes)
+    {
+        var sha = t_sha ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        sha.AppendData(bytes);
+        sha.GetHashAndReset(hash);
+        return Convert.ToHexStringLower(hash[..HashBytes]);
+    }
 
     public static bool IsDropping(ClusterState state, string bucket) =>
         state.BucketTable[bucket].Registers[DropRegister].Value != "";
