@@ -17,7 +17,6 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
 
     // The replicas' pages list mostly the same keys. Each reads a part of them, so that their stores work in parallel.
     private const int MaxReadsPerStep = 4;
-    private const int RowsPerRead = FeedRead.MaxKeys / MaxReadsPerStep;
 
     // The cursor moves this often while there are no changes to deliver.
     private static readonly TimeSpan CursorInterval = TimeSpan.FromSeconds(1);
@@ -77,25 +76,31 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         else if (members.Now - _availableAt >= timeout && _sources.Values.All(HasNothingToDeliver)) throw Outage();
         foreach (var source in _sources.Values.Where(source => source is { Poll: null, Report: null }))
         {
-            var poll = new FeedPoll(source.Id, watch.Bucket, watch.Prefix, PositionOf(source))
-            {
-                StartMs = _progress.Cursor.StartMs,
-                KnownLayout = _progress.LayoutOf(source.Id)?.Id ?? 0,
-                WaitMs = !source.IsIdle ? 0
-                    : isAvailable && source is { IsBuilt: true, Ahead: null } && _progress.Round > 0 ? FeedPoll.MaxWaitMs
-                    : (int)FeedStart.RetryPause.TotalMilliseconds,
-            };
-            if (watch.Slices is { } slices) poll = new SlicePoll(poll, slices);
-            (source.Round, source.PolledAt) = (_progress.Round, members.Now);
-            source.Poll = SendAsync(poll, isRetry: source.Failure is not null);
+            var waitMs = !source.IsIdle ? 0
+                : isAvailable && source is { IsBuilt: true, Ahead: null } && _progress.Round > 0 ? FeedPoll.MaxWaitMs
+                : (int)FeedStart.RetryPause.TotalMilliseconds;
+            OpenPoll(source, PositionOf(source), waitMs);
         }
         if (_sources.Values.All(source => source.Report is null))
             await Task.WhenAny(_sources.Values.Select(source => source.Poll!)).ConfigureAwait(false);
         foreach (var source in _sources.Values)
-            if (source.Poll is { IsCompleted: true } poll) await AcceptAsync(source, poll).ConfigureAwait(false);
+            if (source is { Report: null, Poll: { IsCompleted: true } poll }) await AcceptAsync(source, poll).ConfigureAwait(false);
 
         static bool HasNothingToDeliver(FeedSource source) =>
             source.WasHeard && (source.Ahead is null || source.IsIdle);
+    }
+
+    private void OpenPoll(FeedSource source, FeedPosition? from, int waitMs)
+    {
+        var poll = new FeedPoll(source.Id, watch.Bucket, watch.Prefix, from)
+        {
+            StartMs = _progress.Cursor.StartMs,
+            KnownLayout = _progress.LayoutOf(source.Id)?.Id ?? 0,
+            WaitMs = waitMs,
+        };
+        if (watch.Slices is { } slices) poll = new SlicePoll(poll, slices);
+        (source.PollRound, source.PolledAt) = (_progress.Round, members.Now);
+        source.Poll = SendAsync(poll, isRetry: source.Failure is not null);
     }
 
     // A consumer that stops at its first caught-up page would otherwise get the minority's rows again when it resumes.
@@ -159,6 +164,8 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         _known.HasNewLayout |= polled.Layout is not null;
         source.BeginPage(polled.Report);
         source.Unread = source.Unread.RemoveAll(_recent.Has);
+        // Rows only name keys, so a poll may run ahead. A key is still read after its previous event.
+        if (polled.Report.Page is { IsEnd: false, Rows.Length: FeedRead.MaxKeys } full) OpenPoll(source, full.To, waitMs: 0);
     }
 
     /// <summary>Reads from the members that were served longest ago.</summary>
@@ -166,9 +173,10 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
     private async Task<List<DynamoChange>> ReadAsync()
     {
         var (claimed, changes) = (new HashSet<StorageKey>(), new List<DynamoChange>());
+        var rowsPerRead = 1 + ((FeedRead.MaxKeys - 1) / Math.Min(MaxReadsPerStep, _sources.Count));
         var reads = _sources.Values.Where(source => !source.Unread.IsEmpty).OrderBy(source => source.ServedAt)
             .Select(source => new FeedRead(source.Id, watch.Bucket, [.. source.Unread.Select(row => row.Key)
-                .Where(claimed.Add).Take(Math.Max(1, RowsPerRead >> source.Backoff))]))
+                .Where(claimed.Add).Take(Math.Max(1, rowsPerRead >> source.Backoff))]))
             .Where(read => !read.Keys.IsEmpty).Take(MaxReadsPerStep).ToArray();
         var responses = await Task.WhenAll(reads.Select(SendAsync)).ConfigureAwait(false);
         foreach (var (read, response) in reads.Zip(responses))
@@ -233,8 +241,7 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         {
             MayLackDeletes = !watch.NeedsDeletes && _progress.MayLackDeletes,
             HeldBytes = _recent.Bytes + changes.Sum(change => ResultSize.Of(change.Result))
-                + (_sources.Values.Count(source => source is { IsIdle: false, Failure: null } or { Report: not null })
-                    * PollBytes),
+                + (_sources.Values.Sum(source => source.HeldPages) * PollBytes),
         };
     }
 

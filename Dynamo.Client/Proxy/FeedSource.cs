@@ -6,7 +6,7 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Client.Proxy;
 
-/// <summary>A consumer's state of one member. It has an open poll, or a page to read, or its next poll is due.</summary>
+/// <summary>A consumer's state of one member. It has an open poll, a page to read, or both, or its next poll is due.</summary>
 internal sealed class FeedSource(NodeId id)
 {
     // More refusals within one page mean that the member is in trouble, and not single keys.
@@ -32,7 +32,18 @@ internal sealed class FeedSource(NodeId id)
     public ImmutableArray<FeedRow> Unread { get; set; } = [];
 
     /// <summary>The <see cref="FeedProgress.Round"/> in which the poll was sent.</summary>
-    public int Round { get; set; }
+    public int PollRound { get; set; }
+
+    /// <summary>The round of the poll that has brought the <see cref="Report"/>.</summary>
+    public int Round { get; private set; }
+
+    /// <summary>The pages of rows that it holds or expects.</summary>
+    public int HeldPages => this switch
+    {
+        { Report: not null } => Poll is null ? 1 : 2,
+        { IsIdle: false, Failure: null } => 1,
+        _ => 0,
+    };
 
     public TimeSpan PolledAt { get; set; }
 
@@ -58,6 +69,7 @@ internal sealed class FeedSource(NodeId id)
     public void BeginPage(FeedReport report)
     {
         var rows = report.Page.Rows;
+        Round = PollRound;
         (Report, Unread, _deferred) = (report, rows.AddRange(_deferred.Where(old => rows.All(row => row.Key != old.Key))), []);
     }
 
@@ -81,6 +93,9 @@ internal sealed class FeedSource(NodeId id)
     }
 
     /// <summary>Makes a poll from the cursor due.</summary>
-    public void Fail(string failure) =>
-        (Report, Unread, _deferred, Ahead, WasHeard, IsIdle, Failure) = (null, [], [], null, true, false, failure);
+    public void Fail(string failure)
+    {
+        (Poll, Report, Unread, _deferred, Ahead) = (null, null, [], [], null);
+        (WasHeard, IsIdle, Failure) = (true, false, failure);
+    }
 }
