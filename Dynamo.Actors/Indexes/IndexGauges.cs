@@ -29,5 +29,6 @@ internal sealed class IndexGauges : IDisposable
 
     private void Show(string name, string unit, string description, Func<FollowerReport, double> read) =>
         _meter.CreateObservableGauge(name, () => Reports.Select(of =>
-            new Measurement<double>(read(of), new("bucket", of.Bucket), new("index", of.Name))), unit, description);
+            new Measurement<double>(read(of), new("bucket", of.Bucket), new("index", of.Name))),
+            unit, $"{description} Labels: bucket, index.");
 }

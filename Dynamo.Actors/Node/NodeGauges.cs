@@ -22,7 +22,8 @@ internal sealed class NodeGauges : IDisposable
     {
         Show("dynamo.store.keys", "{key}", "Keys in the node's store, including tombstones.", () => engine.Figures.Keys);
         Show("dynamo.store.size", "By", "Bytes of keys and records in the node's store.", () => engine.Figures.Bytes);
-        Show("dynamo.store.refusing", "{store}", "1 while the store takes no writes (full, failing or hung disk), otherwise 0.",
+        Show("dynamo.store.refusing", "{store}",
+            "1 while the store rejects writes, or its running commit has outlasted dynamo.request.timeout.",
             now => now.Status.StoreFailure.Length > 0 || now.Status.Conditions.HasFlag(NodeConditions.HasHungDisk) ? 1 : 0);
         Show("dynamo.store.tombstones", "{key}", "Deleted keys that wait to be reaped.", () => engine.Tombstones);
         Show("dynamo.store.disk_used", "By", "Size of the store's files.", () => engine.Disk.UsedBytes);
@@ -32,46 +33,56 @@ internal sealed class NodeGauges : IDisposable
         _meter.CreateObservableCounter(
             "dynamo.store.io_errors", () => engine.Disk.IoErrors, "{error}", "Reads, commits and compactions that the disk failed.");
         Show("dynamo.store.compaction_debt", "By", "Bytes left to compact.", () => engine.Disk.CompactionDebtBytes);
-        Show("dynamo.store.garbage", "By", "Overwritten and deleted records in blob files, at most.", () => engine.Disk.GarbageBytes);
+        Show("dynamo.store.garbage", "By",
+            "An upper estimate of the overwritten and deleted large records that are still on disk.",
+            () => engine.Disk.GarbageBytes);
         _meter.CreateObservableCounter(
             "dynamo.store.cache_hits", () => engine.Disk.CacheHits, "{read}", "Reads of records that the record cache served.");
         _meter.CreateObservableCounter(
-            "dynamo.store.cache_misses", () => engine.Disk.CacheMisses, "{read}", "Reads of records that it did not serve.");
+            "dynamo.store.cache_misses", () => engine.Disk.CacheMisses, "{read}",
+            "Reads of records that missed the record cache.");
         Show("dynamo.store.stalled", "{store}", "1 while writes wait for compaction.", () => engine.Disk.IsStalled ? 1 : 0);
         Show("dynamo.hints.held", "{hint}", "Hints stored for other nodes.", () => engine.Figures.Hints);
-        Show("dynamo.hints.size", "By", "Size of the stored hints.", () => engine.Figures.HintBytes);
+        Show("dynamo.hints.size", "By",
+            "Size of the stored hints, which dynamo.hints.max-bytes caps.", () => engine.Figures.HintBytes);
         _meter.CreateObservableGauge(
-            "dynamo.hints.owed", () => engine.HintCounts().Select(h => Of("owner", h.Owner, h.Hints)), "{hint}", "Stored hints, by owner.");
+            "dynamo.hints.owed", () => engine.HintCounts().Select(h => Of("owner", h.Owner, h.Hints)), "{hint}",
+            "Hints stored for one other node. Labels: owner.");
         Show("dynamo.coordinator.in_flight", "{request}", "Requests being coordinated.", () => requests.Load.InFlight);
         Show("dynamo.coordinator.in_flight_limit", "{request}", "Adaptive concurrency limit; below dynamo.limits.in-flight under overload.", () => requests.Load.Limit);
         _meter.CreateObservableGauge(
             "dynamo.coordinator.queue", () => requests.Load.Queues.Select(q => Of("replica", q.Key, q.Value)), "{item}",
-            "Reads and writes queued or in flight, by replica.");
+            "Reads and writes that are queued or in flight to a replica. Labels: replica.");
         Show("dynamo.memory.in_flight", "By", "Memory held for clients' requests and responses.", () => memory.Used);
-        Show("dynamo.memory.in_flight_limit", "By", "Its limit: an eighth of dynamo.memory.", () => memory.Limit);
-        _meter.CreateObservableCounter("dynamo.memory.refusals", () => memory.Refused, "{refusal}", "Times that a request got no memory.");
+        Show("dynamo.memory.in_flight_limit", "By",
+            "The limit of the memory for clients' requests and responses. Large requests wait from half of it.",
+            () => memory.Limit);
+        _meter.CreateObservableCounter("dynamo.memory.refusals", () => memory.Refused, "{refusal}",
+            "Times that a request got no memory, and failed as overloaded or read its key again.");
         _meter.CreateObservableCounter("dynamo.memory.evictions", () => memory.Evicted, "{transfer}",
             "Slow transfers that were ended to free memory.");
         _meter.CreateObservableGauge(
             "dynamo.feed.retained", () => engine.Feeds.All.Select(feed => OfBucket(feed.Key, feed.Value.Tombstones)), "{key}",
-            "Deleted keys that a feed retains, by bucket.");
+            "Deleted and expired keys that this node keeps for a feed. Labels: bucket.");
         _meter.CreateObservableGauge(
             "dynamo.feed.indexing", () => engine.Feeds.All.Select(feed => OfBucket(feed.Key, feed.Value.IsBuilt ? 0 : 1)),
-            "{index}", "1 while the node adds a bucket's existing keys to its feed.");
+            "{index}", "1 while the node adds a bucket's existing keys to its feed. Labels: bucket.");
         _meter.CreateObservableGauge(
             "dynamo.feed.retention",
             () => _now?.View.State.Feeds().Select(entry => OfBucket(entry.Bucket, entry.Feed.RetentionMs / 1000)) ?? [],
-            "s", "The retention of a bucket's feed.");
+            "s", "The retention of a bucket's feed. Labels: bucket.");
         _meter.CreateObservableGauge(
             "dynamo.backup.age", () => AgeOf(BackupAge.OfBackups), "s",
             "Time since the cluster's last complete backup began; absent without one.");
         _meter.CreateObservableGauge(
-            "dynamo.point.age", () => AgeOf(BackupAge.OfPoints), "s", "Time since the last announced point began; absent without one.");
+            "dynamo.point.age", () => AgeOf(BackupAge.OfPoints), "s",
+            "Time since the last announced point began; absent without one. A follower announces one a minute.");
         Show("dynamo.background.share", "1", "Background work throttle, from 0.125 to 1 (full speed).", now => now.Status.BackgroundShare);
         Show("dynamo.clock.lead", "s", "Wall clock offset from the cluster median; negative if behind.", now => now.Status.ClockLeadMs / 1000.0);
         Show("dynamo.members", "{node}", "Current cluster members.", now => now.View.State.Members.Keys.Count(n => !now.View.State.IsGone(n)));
         Show("dynamo.members.unreachable", "{node}", "Members that this node considers down.", now => now.Status.Unreachable.Length);
-        Show("dynamo.ring.epoch", "{epoch}", "Epoch of the ring that the node uses; 0: none yet.", now => now.Status.RingEpoch);
+        Show("dynamo.ring.epoch", "{epoch}",
+            "Epoch of the node's ring, which should match on all nodes; 0: none yet.", now => now.Status.RingEpoch);
         Show("dynamo.transfers.waiting", "{partition}", "Partitions that the node is still to receive.",
             now => Placement.IncomingPartitions(now.View).Count());
         Show("dynamo.partitions.refilling", "{partition}", "Owned partitions in which the store may lack writes, and counts in no read.",
@@ -83,14 +94,16 @@ internal sealed class NodeGauges : IDisposable
             now => PossibleLoss.Stands(now.View.State) ? 1 : 0);
         _meter.CreateObservableGauge(
             "dynamo.datacenter.incomplete", OfSite, "{condition}",
-            "1 while a condition holds: seeding, lost, given-up or held.");
-        ShowLinks("dynamo.link.lag", "s", "Age of the recovery point, by data centre.", (_, lag) => lag.TotalSeconds);
-        ShowLinks("dynamo.link.up", "{link}", "1 while the node can send to the data centre.", (link, _) =>
+            "1 while the data centre is seeding a bucket, has lost the source of one, was given-up, or is held as a copy. "
+            + "Labels: condition.");
+        ShowLinks("dynamo.link.lag", "s", "Age of the recovery point. Labels: datacenter.", (_, lag) => lag.TotalSeconds);
+        ShowLinks("dynamo.link.up", "{link}", "1 while the node can send to the data centre. Labels: datacenter.", (link, _) =>
             link.Failure == "" ? 1 : 0);
-        ShowLinks("dynamo.link.backlog", "By", "Journal that the data centre has not confirmed.", (link, _) =>
+        ShowLinks("dynamo.link.backlog", "By", "Journal that the data centre has not confirmed. Labels: datacenter.", (link, _) =>
             link.BacklogBytes);
         _meter.CreateObservableCounter(
-            "dynamo.link.io", () => OfLinks((link, _) => link.WireBytes), "By", "Compressed requests and their responses.");
+            "dynamo.link.io", () => OfLinks((link, _) => link.WireBytes), "By",
+            "Compressed traffic with a data centre. Labels: datacenter.");
     }
 
     public LinksMeasured Links { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new([], []);

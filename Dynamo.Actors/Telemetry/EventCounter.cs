@@ -26,7 +26,9 @@ internal sealed class EventCounter<TKind>
     {
         KeyValuePair<string, object?>[] tags = [.. Enum.GetValues<TKind>().Select(kind => KeyValuePair.Create(tag, (object?)InWords(kind)))];
         _counts = new long[tags.Length];
-        meter.CreateObservableCounter(name, () => tags.Select((t, kind) => new Measurement<long>(Volatile.Read(ref _counts[kind]), t)), unit, description);
+        meter.CreateObservableCounter(
+            name, () => tags.Select((t, kind) => new Measurement<long>(Volatile.Read(ref _counts[kind]), t)), unit,
+            $"{description} Labels: {tag}.");
     }
 
     public void Add(TKind kind, long count = 1) => Interlocked.Add(ref _counts[Unsafe.BitCast<TKind, byte>(kind)], count);

@@ -43,36 +43,45 @@ internal static class NodeMetrics
 
     /// <summary>Time from a request's arrival at its coordinator to the answer, by operation, bucket and outcome.</summary>
     public static readonly Histogram<double> RequestDuration = Meter.CreateHistogram(
-        "dynamo.request.duration", "s", "Request latency at the coordinator.",
+        "dynamo.request.duration", "s",
+        "Latency at the coordinator. A page of a batch or a bulk call counts once, as get-page or put-page. Labels: "
+        + "operation, bucket, outcome.",
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5] });
 
     /// <summary>Values that a get found, by bucket.</summary>
     public static readonly Histogram<int> Siblings = Meter.CreateHistogram(
-        "dynamo.get.siblings", "{sibling}", "Siblings per get, including tombstones.", advice: new InstrumentAdvice<int> { HistogramBucketBoundaries = [0, 1, 2, 5, 10, 20, 50, 100] });
+        "dynamo.get.siblings", "{sibling}",
+        "Siblings per get, including tombstones. High if writers omit contexts. Labels: bucket.",
+        advice: new InstrumentAdvice<int> { HistogramBucketBoundaries = [0, 1, 2, 5, 10, 20, 50, 100] });
 
     /// <summary>Requests that were answered with a failure, by its kind.</summary>
     public static readonly EventCounter<FailureKind> RequestFailures =
-        new(Meter, "dynamo.request.failures", "{request}", "Failed or rejected requests.", "reason");
+        new(Meter, "dynamo.request.failures", "{request}",
+            "Failed or rejected requests. The reasons wrong-node and condition-failed are normal.", "reason");
 
     public static readonly Counter<long> Detours = Meter.CreateCounter<long>(
         "dynamo.coordinator.detours", "{write}", "Writes relayed to another replica because the local store lagged.");
 
     /// <summary>Writes that left a key with more siblings than its bucket's `warn-siblings`, by bucket.</summary>
     public static readonly Counter<long> SiblingWarnings = Meter.CreateCounter<long>(
-        "dynamo.siblings.warnings", "{write}", "Writes that left a key with more siblings than its bucket's warn-siblings.");
+        "dynamo.siblings.warnings", "{write}",
+        "Writes that exceeded their bucket's warn-siblings. 'dynamo admin top' names the key. Labels: bucket.");
 
     /// <summary>Writes that came to this node's store, by cause.</summary>
     public static readonly EventCounter<WriteCause> Writes =
-        new(Meter, "dynamo.replica.writes", "{write}", "Writes that came to this node's store from coordinators and other replicas.", "cause");
+        new(Meter, "dynamo.replica.writes", "{write}",
+            "Writes that the store received, with causes such as put, read-repair, hint, anti-entropy and transfer.", "cause");
 
     internal static readonly EventCounter FeedReads =
         new(Meter, "dynamo.feed.reads", "{key}", "States of keys that this node has read for feed consumers.");
 
-    public static readonly EventCounter DamagedRecords = new(Meter, "dynamo.store.damaged", "{record}", "Distinct corrupt records found in the store.");
+    public static readonly EventCounter DamagedRecords = new(Meter, "dynamo.store.damaged", "{record}",
+        "Distinct corrupt records found in the store, up to 1,000.");
 
     public static readonly EventCounter Exchanges = new(Meter, "dynamo.anti_entropy.exchanges", "{exchange}", "Anti-entropy exchanges, including failed ones.");
 
-    public static readonly EventCounter FailedExchanges = new(Meter, "dynamo.anti_entropy.failures", "{exchange}", "Exchanges that failed.");
+    public static readonly EventCounter FailedExchanges = new(Meter, "dynamo.anti_entropy.failures", "{exchange}",
+        "Anti-entropy exchanges that failed.");
 
     public static readonly EventCounter KeysDiffering = new(Meter, "dynamo.anti_entropy.differences", "{key}", "Keys that differed between this node and another owner, and were repaired.");
 
@@ -85,14 +94,18 @@ internal static class NodeMetrics
 
     /// <summary>Gossip messages that were refused, by reason.</summary>
     public static readonly EventCounter<Refusal> GossipRefused =
-        new(Meter, "dynamo.gossip.refused", "{message}", "Rejected gossip messages.", "reason");
+        new(Meter, "dynamo.gossip.refused", "{message}",
+            "Rejected gossip messages. The log names the node and the setting.", "reason");
 
     internal static readonly EventCounter<LogLineKind> DroppedLogLines =
-        new(Meter, "dynamo.log.dropped", "{line}", "Log lines that were dropped because the output failed or stalled.", "kind");
+        new(Meter, "dynamo.log.dropped", "{line}",
+            "Log lines of the kind ordinary, audit or exit that were dropped because the output failed or stalled.", "kind");
 
     internal static readonly EventCounter RefusedConnections =
-        new(Meter, "dynamo.http.connections.refused", "{connection}", "HTTP connections that were refused at a limit.");
+        new(Meter, "dynamo.http.connections.refused", "{connection}",
+            "HTTP connections that were refused at a limit. See docs/reference/limits.md.");
 
     /// <summary>Second live nodes with a member's name, by name.</summary>
-    public static readonly Counter<long> NameConflicts = Meter.CreateCounter<long>("dynamo.members.name_conflicts", "{node}", "Live nodes found with a duplicate name.");
+    public static readonly Counter<long> NameConflicts = Meter.CreateCounter<long>("dynamo.members.name_conflicts", "{node}",
+        "Live nodes found with a duplicate name. Labels: node.");
 }

@@ -20,13 +20,15 @@ internal sealed class MeasuredRequest
         new() { HistogramBucketBoundaries = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5] };
 
     private static readonly Histogram<double> Duration = Meter.CreateHistogram(
-        "dynamo.client.request.duration", "s", "Client request latency, including retries.", advice: Seconds);
+        "dynamo.client.request.duration", "s",
+        "Client latency, including retries. On a node, that of HTTP requests. Labels: operation, outcome.", advice: Seconds);
 
     private static readonly Histogram<double> OperationDuration = Meter.CreateHistogram(
-        DatabaseConventions.OperationDuration, "s", "Duration of database client operations.", advice: Seconds);
+        DatabaseConventions.OperationDuration, "s",
+            "Client latency by OpenTelemetry's conventions. Nodes do not export it.", advice: Seconds);
 
     private static readonly Counter<long> Retries = Meter.CreateCounter<long>(
-        "dynamo.client.retries", "{try}", "Attempts after the first, following a rejection or timeout.");
+        "dynamo.client.retries", "{try}", "Attempts after the first, following a rejection or timeout. Labels: operation.");
 
     private readonly string _operation;
     private readonly long _began = Stopwatch.GetTimestamp();

@@ -32,14 +32,17 @@ internal sealed class RemotingMetrics : IDisposable
         Count("bytes.received", () => Volatile.Read(ref _bytesReceived), "By", "Bytes received, frame lengths included.");
         Count("receives", () => Volatile.Read(ref _receives), "{receive}", "Receive operations.");
         Count("writes.refused", () => Volatile.Read(ref _writesRefused), "{write}", "Writes dropped because the send buffer was full.");
-        Count("frames.refused", () => Volatile.Read(ref _framesRefused), "{frame}", "Frames above maximum-frame-size or of invalid length.");
-        _meter.CreateObservableUpDownCounter("dynamo.remoting.connections", () => Interlocked.Read(ref _connections), "{connection}", "Open connections.");
-        Expiry("certificate.left", "Time until this side's certificate expires.", all =>
+        Count("frames.refused", () => Volatile.Read(ref _framesRefused), "{frame}",
+            "Frames of an invalid length: another protocol, or a larger maximum-frame-size.");
+        _meter.CreateObservableUpDownCounter("dynamo.remoting.connections", () => Interlocked.Read(ref _connections), "{connection}",
+            "Open connections of nodes and clients.");
+        Expiry("certificate.left", "Time until this side's certificate, or an intermediate, expires.", all =>
             [new(CertificateWatch.LeftOf(all.Tls.Chain()).TotalSeconds)]);
-        Expiry("client.certificate.left", "Time until the certificate of a connected client expires.", all =>
+        Expiry("client.certificate.left",
+            "Time until a connected client's certificate expires, for the 50 that expire first. Labels: issuer, name.", all =>
             all.OfClients().Take(MaxClients).Select(client => new Measurement<double>(
                 CertificateWatch.LeftOf(client.First).TotalSeconds, new("issuer", client.Holder.Issuer), new("name", client.Holder.Name))));
-        Expiry("authority.left", "Time until the certificate of a root CA that is in use expires.", all =>
+        Expiry("authority.left", "Time until the certificate of a root CA that is in use expires. Labels: name.", all =>
             all.Roots().Select(known => new Measurement<double>(
                 CertificateWatch.LeftOf(known.Root).TotalSeconds, new KeyValuePair<string, object?>("name", known.Name))));
 

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
-using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.RegularExpressions;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Tests.Support;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 
@@ -12,7 +12,7 @@ namespace Dynamo.Http.Tests;
 public sealed partial class MetricsTests
 {
     [Fact]
-    public async Task Each_metric_of_a_node_is_in_the_table_and_the_table_has_no_others()
+    public async Task The_table_of_metrics_is_that_of_the_instruments()
     {
         var folder = Directory.CreateTempSubdirectory("dynamo-metrics-");
         var dataDir = folder.FullName.Replace('\\', '/');
@@ -20,12 +20,12 @@ public sealed partial class MetricsTests
         await node.InitializeAsync();
         // The client's are made with its first request.
         await node.GetAsync("/buckets/b/keys/k");
-        var published = new ConcurrentDictionary<string, string>();
+        var published = new ConcurrentDictionary<string, Instrument>();
         using (var listener = new MeterListener())
         {
             listener.InstrumentPublished = (instrument, _) =>
             {
-                if (instrument.Meter.Name.StartsWith("Dynamo", StringComparison.Ordinal)) published[NameOf(instrument)] = instrument.Name;
+                if (instrument.Meter.Name.StartsWith("Dynamo", StringComparison.Ordinal)) published[NameOf(instrument)] = instrument;
             };
             listener.Start();
         }
@@ -33,16 +33,15 @@ public sealed partial class MetricsTests
         await node.DisposeAsync();
         folder.Delete(recursive: true);
 
-        var page = await File.ReadAllTextAsync(Docs());
-        var table = Row().Matches(page).SelectMany(row => Name().Matches(row.Value).Select(m => m.Value)).ToArray();
-        Assert.Equal(published.Keys.Order(), table.Order());
+        string[][] rows = [.. published.OrderBy(metric => metric.Key, StringComparer.Ordinal).Select(metric => RowOf(metric.Value))];
+        GeneratedTable.Require("metrics.md", [["Metric", "Labels", "Meaning"], .. rows]);
         // The exporter merges the series beyond an instrument's limit, so one with labels keeps the default.
-        var labelled = LabelledRow().Matches(page).SelectMany(row => Name().Matches(row.Value)).Select(name => name.Value).ToArray();
-        Assert.Contains("dynamo_hints_owed", labelled);
-        Assert.All(labelled, name => Assert.Null(NodeMetrics.MaxSeriesOf(published[name])));
+        Instrument[] labelled = [.. published.Values.Where(instrument => RowOf(instrument)[1] != "")];
+        Assert.Contains(published["dynamo_hints_owed"], labelled);
+        Assert.All(labelled, instrument => Assert.Null(NodeMetrics.MaxSeriesOf(instrument.Name)));
         Assert.DoesNotContain("otel_metric_overflow", shown, StringComparison.Ordinal);
         // The names are made as the exporter makes them.
-        Assert.All(Family().Matches(shown), family => Assert.Contains(family.Groups["name"].Value, table));
+        Assert.All(Family().Matches(shown), family => Assert.Contains(family.Groups["name"].Value, published.Keys));
         Assert.Contains("service_instance_id=\"n1\"", shown, StringComparison.Ordinal);
         Assert.DoesNotContain("db_client", shown, StringComparison.Ordinal);
     }
@@ -92,16 +91,12 @@ public sealed partial class MetricsTests
         return instrument.Name.Replace('.', '_') + unit + (isTotal ? "_total" : "");
     }
 
-    private static string Docs([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "reference", "metrics.md");
-
-    [GeneratedRegex(@"^\| (`(dynamo|db)_\w+`(, )?)+ \|", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex Row();
-
-    [GeneratedRegex(@"^\| (`(dynamo|db)_\w+`(, )?)+ \| \w", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex LabelledRow();
-
-    [GeneratedRegex(@"(dynamo|db)_\w+", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex Name();
+    // A description may end with "Labels: bucket, index."
+    private static string[] RowOf(Instrument instrument)
+    {
+        var parts = instrument.Description!.Split(" Labels: ");
+        return [$"`{NameOf(instrument)}`", parts is [_, var labels] ? labels.TrimEnd('.') : "", parts[0]];
+    }
 
     [GeneratedRegex(@"^# TYPE (?<name>dynamo_\w+)", RegexOptions.Multiline, 1000)]
     private static partial Regex Family();
