@@ -86,7 +86,7 @@ public sealed partial class DynamoClient
         // An invalid timeout fails the operation's first request.
         var maxWait = settings?.Timeout is { } timeout && IsValid(timeout) ? timeout : Timeout;
         var asked = settings ?? RequestSettings.Default;
-        return Turns.RunAsync(key, turn, completer => readAndWrite(asked.InTurn(completer)), maxWait, cancellation);
+        return Turns.RunAsync(key, turn, waiters => readAndWrite(asked.InTurn(waiters)), maxWait, cancellation);
     }
 
     /// <summary>A get of which only the context is valid.</summary>

@@ -62,7 +62,7 @@ public sealed record RequestSettings(
     };
 
     /// <summary>The settings of the requests of an operation that has its turn.</summary>
-    internal RequestSettings InTurn(ICompleter? completer) => this with { Library = Library with { Completer = completer } };
+    internal RequestSettings InTurn(BlockedCallers? waiters) => this with { Library = Library with { Waiters = waiters } };
 
     /// <inheritdoc cref="LibrarySettings.Party"/>
     internal RequestSettings For(object? party) => this with { Library = Library with { Party = party } };

@@ -1,8 +1,11 @@
 namespace Dynamo.Client.Proxy;
 
 /// <summary>A thread that waits for a task, and meanwhile completes the calls that it has submitted.</summary>
-internal sealed class BlockedCaller : ICompleter
+internal sealed class BlockedCaller
 {
+    // No timer fires without a pool thread, so the requests' own timeouts cannot end a wait for the pool.
+    private static readonly TimeSpan PoolCheckInterval = TimeSpan.FromSeconds(2);
+
     [ThreadStatic]
     private static BlockedCaller? t_current;
 
@@ -13,6 +16,7 @@ internal sealed class BlockedCaller : ICompleter
     public static BlockedCaller? Current => t_current;
 
     /// <returns>The task, which has completed.</returns>
+    /// <exception cref="DynamoUnavailableException">The task waits for a pool that is at its maximum and stands still.</exception>
     public static T Complete<T>(Func<T> start)
         where T : Task
     {
@@ -41,8 +45,6 @@ internal sealed class BlockedCaller : ICompleter
         }
     }
 
-    public bool TryPost(Call call) => TryPost(call.Complete);
-
     /// <returns>False: the thread no longer waits.</returns>
     public bool TryPost(Action work)
     {
@@ -60,7 +62,13 @@ internal sealed class BlockedCaller : ICompleter
         lock (_ended)
         {
             Action? work;
-            while (!_ended.TryDequeue(out work) && !_isDone) Monitor.Wait(_ended);
+            var poolProgress = -1L;
+            while (!_ended.TryDequeue(out work) && !_isDone)
+            {
+                if (Monitor.Wait(_ended, PoolCheckInterval) || _ended.Count > 0 || _isDone) continue;
+                if (poolProgress == ThreadPool.CompletedWorkItemCount && PoolStarvation.IsExhausted) throw PoolStarvation.GaveUp();
+                poolProgress = ThreadPool.CompletedWorkItemCount;
+            }
             return work;
         }
     }

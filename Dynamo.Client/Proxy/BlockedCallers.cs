@@ -4,7 +4,7 @@ namespace Dynamo.Client.Proxy;
 /// The blocked threads that wait for operations on one key. They complete the calls of the running operation, so that no
 /// wait for a turn depends on the thread pool. Thread-safe.
 /// </summary>
-internal sealed class BlockedCallers : ICompleter
+internal sealed class BlockedCallers
 {
     // Also the lock of _pooled.
     private readonly List<BlockedCaller> _callers = [];
@@ -20,7 +20,7 @@ internal sealed class BlockedCallers : ICompleter
         {
             _callers.Add(caller);
             // The pool may have no thread left for it. Completing a call twice is harmless.
-            if (_pooled is { IsOver: false } call) caller.TryPost(call);
+            if (_pooled is { IsOver: false } call) caller.TryPost(call.Complete);
         }
     }
 
@@ -31,13 +31,14 @@ internal sealed class BlockedCallers : ICompleter
         lock (_callers) _callers.Remove(caller);
     }
 
+    /// <returns>False: the thread pool must complete the call.</returns>
     public bool TryPost(Call call)
     {
         lock (_callers)
         {
             foreach (var caller in _callers)
             {
-                if (caller.TryPost(call)) return true;
+                if (caller.TryPost(call.Complete)) return true;
             }
             _pooled = call;
             return false;

@@ -12,6 +12,7 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
     [ThreadStatic]
     private static GetRequest? t_answered;
 
+    private readonly BlockedCaller? _submitter = BlockedCaller.Current;
     private ClientReply? _answer;
     private Exception? _failure;
     private CallRoute? _route;
@@ -21,9 +22,6 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
 
     /// <summary>Cancelled when the caller does not wait any more: what was not sent yet need not be.</summary>
     public CancellationToken Cancellation { get; } = cancellation;
-
-    /// <summary>Null: a pool thread completes the call.</summary>
-    public ICompleter? Completer { get; } = (request.Quorum as RequestSettings)?.Library.Completer ?? BlockedCaller.Current;
 
     /// <summary>
     /// The write was made on the response to a get of its key, so it finishes an operation that has begun.
@@ -119,6 +117,14 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
         _failure = failure;
         ReportResend();
     }
+
+    /// <summary>
+    /// Lets a blocked thread complete the call. Its submitter comes first: if another thread ended the task just as the
+    /// submitter awaits it, .NET would queue the continuation to the pool.
+    /// </summary>
+    /// <returns>False: a pool thread must complete it.</returns>
+    public bool TryPostToBlockedThread() =>
+        _submitter?.TryPost(Complete) == true || (Request.Quorum as RequestSettings)?.Library.Waiters?.TryPost(this) == true;
 
     /// <summary>Completes the caller's task; the caller's continuation runs on this thread.</summary>
     public void Complete()

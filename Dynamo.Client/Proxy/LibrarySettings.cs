@@ -23,8 +23,8 @@ internal readonly record struct LibrarySettings
     /// <summary>On whose behalf the request is made. Parties get fair shares of the client.</summary>
     public object? Party { get; init; }
 
-    /// <summary>Completes the request if its operation has a turn. Null: as for any other request.</summary>
-    public ICompleter? Completer { get; init; }
+    /// <summary>Those that wait for the turn of the request's operation, and so may complete it. Null: it has no turn.</summary>
+    public BlockedCallers? Waiters { get; init; }
 
     /// <summary>Called if the client has resent the write, and the node that had it first may still carry it out.</summary>
     public Action? OnResent { get; init; }

@@ -14,6 +14,21 @@ internal sealed class PoolStarvation(bool usesPool)
     private TimeSpan _checkedAt;
     private (TimeSpan At, TimeSpan Cpu) _lastSweep;
 
+    /// <summary>This is a pool thread, work waits for another one, and the pool may add none.</summary>
+    public static bool IsExhausted
+    {
+        get
+        {
+            ThreadPool.GetAvailableThreads(out var available, out _);
+            return Thread.CurrentThread.IsThreadPoolThread && available == 0 && ThreadPool.PendingWorkItemCount > 0;
+        }
+    }
+
+    public static DynamoUnavailableException GaveUp() =>
+        new("the .NET thread pool of this process is starved and at its maximum, so a blocked call has given up, although its "
+            + "writes may still take effect: await the call, or raise that maximum")
+        { IsTimeout = true, MayHaveTakenEffect = true };
+
     public void ExpectSweep(TimeSpan at) => _sweepDueAt = at;
 
     public void Swept(TimeSpan now)

@@ -109,7 +109,7 @@ internal sealed class SiteConnection(MessageDispatcher outside, MessageDispatche
     /// <summary>Queues a call that has its outcome, for the next <see cref="Flush"/>.</summary>
     public void End(Call call)
     {
-        if (call.Completer?.TryPost(call) != true) _ended.Enqueue(call);
+        if (!call.TryPostToBlockedThread()) _ended.Enqueue(call);
     }
 
     /// <summary>Completes the tasks of ended calls, outside the proxy's turn.</summary>

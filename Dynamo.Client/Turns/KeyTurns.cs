@@ -25,16 +25,16 @@ internal sealed class KeyTurns(ClientClock clock)
     /// it throws or is invalid, the one before it runs too. An update that another one's round settles does not run.
     /// </param>
     /// <param name="operation">
-    /// Puts the completer into its requests' settings, and observes the cancellation itself. Its turn ends with its task.
+    /// Puts the key's blocked callers into its requests' settings, and observes the cancellation itself. Its turn ends with its task.
     /// </param>
     /// <param name="maxWait">The longest wait for the turn.</param>
     /// <param name="cancellation">Ends the wait for the turn.</param>
     public async Task<DynamoResult<T>> RunAsync<T>(
-        DynamoKey key, Turn<T> turn, Func<ICompleter, Task<DynamoResult<T>>> operation, TimeSpan maxWait,
+        DynamoKey key, Turn<T> turn, Func<BlockedCallers, Task<DynamoResult<T>>> operation, TimeSpan maxWait,
         CancellationToken cancellation)
         where T : class
     {
-        var caller = BlockedCaller.Current;
+        var caller = turn.Caller;
         var (busy, isFirst) = Enter(key, turn);
         busy.Blocked.Add(caller);
         if (!isFirst) await WaitAsync(busy.Queue, turn, maxWait, cancellation).ConfigureAwait(false);
@@ -85,8 +85,8 @@ internal sealed class KeyTurns(ClientClock clock)
     }
 
     // Turns an exception before the operation's first await into a failed task.
-    private static async Task<T> StartAsync<T>(Func<ICompleter, Task<T>> operation, ICompleter completer) =>
-        await operation(completer).ConfigureAwait(false);
+    private static async Task<T> StartAsync<T>(Func<BlockedCallers, Task<T>> operation, BlockedCallers waiters) =>
+        await operation(waiters).ConfigureAwait(false);
 
     private static Task<DynamoResult<T>> WithoutTurn<T>(DynamoKey key, TimeSpan maxWait, CancellationToken cancellation)
         where T : class

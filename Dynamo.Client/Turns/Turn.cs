@@ -1,3 +1,5 @@
+using Dynamo.Client.Proxy;
+
 namespace Dynamo.Client.Turns;
 
 internal enum TurnState
@@ -24,6 +26,9 @@ internal abstract class Turn(object? kind)
 
     public LinkedListNode<Turn> Place => field ??= new(this);
 
+    /// <summary>Null: the operation's caller does not block.</summary>
+    public BlockedCaller? Caller { get; } = BlockedCaller.Current;
+
     public TurnState State { get; set; }
 
     /// <summary>Its number in the order of the key's calls, from 1.</summary>
@@ -44,7 +49,11 @@ internal abstract class Turn(object? kind)
 
     public bool SharesWith(Turn other) => kind is not null && other.GetType() == GetType() && kind.Equals(other.Kind);
 
-    public void EndWait() => _wait.SetResult();
+    /// <summary>A blocked caller continues on its own thread, for the reason of <see cref="Call.TryPostToBlockedThread"/>.</summary>
+    public void EndWait()
+    {
+        if (Caller?.TryPost(_wait.SetResult) != true) _wait.SetResult();
+    }
 }
 
 /// <inheritdoc/>

@@ -57,7 +57,7 @@ internal sealed class LedgerLines<TLine>(DynamoCollection<TLine> items)
         }
     }
 
-    private static RequestSettings MajorityIn(RequestSettings? turn) => RequestSettings.Majority.InTurn(turn?.Library.Completer);
+    private static RequestSettings MajorityIn(RequestSettings? turn) => RequestSettings.Majority.InTurn(turn?.Library.Waiters);
 
     private DynamoKey KeyOf(string id) => _bucket.At(id).Key(items.Key);
 }

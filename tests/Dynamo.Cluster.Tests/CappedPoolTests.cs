@@ -32,15 +32,32 @@ public sealed class CappedPoolTests
         Assert.Single((await dynamo.GetAsync("hot")).Values);
     }
 
-    private static ConcurrentBag<Exception> RunCapped(Action<int> call)
+    [Fact]
+    [Trait("Level", "Gate")]
+    public void Callers_whose_code_needs_the_pool_do_not_wait_for_ever()
+    {
+        var release = new TaskCompletionSource();
+
+        // The last work item follows the callers, which hold all threads. It runs once one of them gives up.
+        var errors = RunCapped(callers: Threads + 1, call: caller =>
+        {
+            if (caller == Threads) release.SetResult();
+            else BlockingCalls.Run(() => release.Task);
+        });
+
+        Assert.NotEmpty(errors);
+        Assert.All(errors, error => Assert.True(Assert.IsType<DynamoUnavailableException>(error).MayHaveTakenEffect));
+    }
+
+    private static ConcurrentBag<Exception> RunCapped(Action<int> call, int callers = Callers)
     {
         ThreadPool.GetMinThreads(out var min, out var minPorts);
         ThreadPool.GetMaxThreads(out var max, out var maxPorts);
-        var (errors, ended) = (new ConcurrentBag<Exception>(), new CountdownEvent(Callers));
+        var (errors, ended) = (new ConcurrentBag<Exception>(), new CountdownEvent(callers));
         try
         {
             Assert.True(ThreadPool.SetMinThreads(Threads, minPorts) && ThreadPool.SetMaxThreads(Threads, maxPorts));
-            for (var i = 0; i < Callers; i++) ThreadPool.QueueUserWorkItem(Run, i, preferLocal: false);
+            for (var i = 0; i < callers; i++) ThreadPool.QueueUserWorkItem(Run, i, preferLocal: false);
             Assert.True(ended.Wait(TimeSpan.FromSeconds(30)), $"{ended.CurrentCount} callers have not ended");
             return errors;
         }
