@@ -147,12 +147,12 @@ internal sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, Tim
         return Next(router, now);
     }
 
-    // Goes to the next node, unless a later one was asked already.
+    // Goes to the next node, unless a later one was asked already, and some node may still respond.
     private CallStep Failed(NodeId node, Router router, TimeSpan now)
     {
         _open--;
         if (_hedged == node) _hedged = null;
-        return Tried[^1] == node ? Next(router, now) : CallStep.Wait.Instance;
+        return Tried[^1] == node || _open == 0 ? Next(router, now) : CallStep.Wait.Instance;
     }
 
     private CallStep.GiveUp GiveUp(Router router)

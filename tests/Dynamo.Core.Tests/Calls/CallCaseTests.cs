@@ -18,6 +18,7 @@ public sealed class CallCaseTests
     private ClusterState? _state = StateOf("n1", "n2", "n3");
     private ImmutableArray<NodeId> _down = [];
     private ImmutableHashSet<NodeId> _notHeard = [];
+    private CallRoute? _earlier;
     private int _n = 3;
     private int _inFlight;
     private bool _isMet;
@@ -88,7 +89,8 @@ public sealed class CallCaseTests
             case ["put"]: _isPut = true; break;
             case ["put", "resent"]: (_isPut, _isResent) = (true, true); break;
             case ["moved"]: _call!.EndPause(_now); break;
-            case ["another"]: _call = null; break;
+            case ["another"]: (_earlier, _call) = (_call, null); break;
+            case ["the", "earlier", "one"]: _call = _earlier; break;
             case ["n", var n]: _n = int.Parse(n); break;
             case ["in-flight", var requests]: _inFlight = int.Parse(requests); break;
             case ["nothing", "known"]: _state = null; break;
