@@ -13,6 +13,9 @@ internal sealed class BlockedCaller
     private readonly Queue<Action> _ended = new();
     private bool _isDone;
 
+    // Until then, a request or a turn that the caller waits for is within its timeout.
+    private long _waitsUntilMs;
+
     public static BlockedCaller? Current => t_current;
 
     /// <returns>The task, which has completed.</returns>
@@ -45,6 +48,10 @@ internal sealed class BlockedCaller
         }
     }
 
+    /// <summary>The caller does not give up before such a timeout has passed. Call on its own thread.</summary>
+    public void ExpectWait(TimeSpan timeout) =>
+        _waitsUntilMs = Math.Max(_waitsUntilMs, Environment.TickCount64 + (long)timeout.TotalMilliseconds);
+
     /// <returns>False: the thread no longer waits.</returns>
     public bool TryPost(Action work)
     {
@@ -66,7 +73,8 @@ internal sealed class BlockedCaller
             while (!_ended.TryDequeue(out work) && !_isDone)
             {
                 if (Monitor.Wait(_ended, PoolCheckInterval) || _ended.Count > 0 || _isDone) continue;
-                if (poolProgress == ThreadPool.CompletedWorkItemCount && PoolStarvation.IsExhausted) throw PoolStarvation.GaveUp();
+                var isStuck = poolProgress == ThreadPool.CompletedWorkItemCount && PoolStarvation.IsExhausted;
+                if (isStuck && Environment.TickCount64 >= _waitsUntilMs) throw PoolStarvation.GaveUp();
                 poolProgress = ThreadPool.CompletedWorkItemCount;
             }
             return work;

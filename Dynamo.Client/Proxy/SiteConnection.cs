@@ -97,7 +97,9 @@ internal sealed class SiteConnection(MessageDispatcher outside, MessageDispatche
         Interlocked.MemoryBarrier();
         if (!_isOpen) call.EndAtOnce(new DynamoUnavailableException("the client has been stopped"));
         if (t_worker?.Generation != _workers) Notify();
-        if (BlockedCaller.Current is not null) Watchdog.Kick();
+        if (BlockedCaller.Current is not { } blocked) return;
+        blocked.ExpectWait(call.Timeout);
+        Watchdog.Kick();
     }
 
     public IEnumerable<Call> TakeSubmitted()

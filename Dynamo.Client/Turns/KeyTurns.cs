@@ -37,6 +37,8 @@ internal sealed class KeyTurns(ClientClock clock)
         var caller = turn.Caller;
         var (busy, isFirst) = Enter(key, turn);
         busy.Blocked.Add(caller);
+        // The wait for the turn, and then the get and the put of another caller that has taken the operation.
+        caller?.ExpectWait(3 * maxWait);
         if (!isFirst) await WaitAsync(busy.Queue, turn, maxWait, cancellation).ConfigureAwait(false);
         var mustRun = turn.State == TurnState.Running;
         var outcome = mustRun ? StartAsync(operation, busy.Blocked) : turn.Outcome ?? WithoutTurn<T>(key, maxWait, cancellation);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Dynamo.Client;
 using Dynamo.Tests.Support;
 
@@ -47,6 +48,28 @@ public sealed class CappedPoolTests
 
         Assert.NotEmpty(errors);
         Assert.All(errors, error => Assert.True(Assert.IsType<DynamoUnavailableException>(error).MayHaveTakenEffect));
+    }
+
+    [Fact]
+    [Trait("Level", "Gate")]
+    public async Task A_slow_request_keeps_its_whole_timeout()
+    {
+        // It is longer than the wait of a caller without a request.
+        var timeout = TimeSpan.FromSeconds(5);
+        await using var unanswered = DynamoClient.Create(DynamoClientOptions.Parse($"127.0.0.1:{Cli.FreePorts(1)}"));
+        var waits = new ConcurrentBag<TimeSpan>();
+
+        // The last work item waits for a thread.
+        var errors = RunCapped(callers: Threads + 1, call: caller =>
+        {
+            if (caller == Threads) return;
+            var began = Stopwatch.GetTimestamp();
+            Assert.ThrowsAny<DynamoException>(() => BlockingCalls.Run(() => unanswered.GetAsync("k", new(Timeout: timeout))));
+            waits.Add(Stopwatch.GetElapsedTime(began));
+        });
+
+        Assert.Empty(errors);
+        Assert.All(waits, wait => Assert.True(wait >= timeout * 0.9, $"a caller gave up after {wait}"));
     }
 
     private static ConcurrentBag<Exception> RunCapped(Action<int> call, int callers = Callers)
