@@ -56,9 +56,11 @@ const stringify = (document, spellings = new Map()) => stringifyByPath(document,
 
 const siblingsOf = document => (document.values ?? []).map(parse).concat(document.data ?? []);
 
-/** An array repeats its parameter, as the parts of a tuple need. */
+const matchOf = item => ({ key: item.key, sort: item.sort, siblings: siblingsOf(item) });
+
+/** An array repeats its parameter, as the parts of a tuple need. A missing value leaves it out. */
 const queryOf = options => new URLSearchParams(Object.entries(options ?? {}).flatMap(([name, value]) =>
-  [value].flat().map(part => [name, part instanceof Date ? part.toISOString() : part])));
+  [value ?? []].flat().map(part => [name, part instanceof Date ? part.toISOString() : part])));
 
 /** Not fetch, which takes the key ".." for a path, and whose HTTP/2 lets one request fail all others. */
 function request(node, route, { body, ...options }) {
@@ -132,15 +134,24 @@ export class Bucket {
   }
 
   /** Counts the items of a query that meet the conditions in `where`, and sums the fields in `sum`, as decimal strings. */
-  async total(key, options) {
-    const { text } = await this.#send('GET', ['collections', key, 'total'], options);
-    return JSON.parse(text, (name, value, { source }) => (name === 'sum' && source) || value);
+  total(key, options) {
+    return this.#total(['collections', key], options);
   }
 
   /** Yields { key, sort, siblings } for each match in a declared index, through all pages. */
   async *find(index, term, options) {
-    for await (const item of this.#items(['indexes', index], { ...options, term }))
-      yield { key: item.key, sort: item.sort, siblings: siblingsOf(item) };
+    for await (const item of this.#items(['indexes', index], { ...options, term })) yield matchOf(item);
+  }
+
+  /** Returns one page of those matches, and the token `next` to pass as `after`. The last page has none. */
+  async findPage(index, term, options) {
+    const { items, next } = await this.#page(['indexes', index], { ...options, term });
+    return { matches: items.map(matchOf), next };
+  }
+
+  /** Like total, for the matches in a declared index. */
+  findTotal(index, term, options) {
+    return this.#total(['indexes', index], { ...options, term });
   }
 
   /** Yields each page of the feed as { changes, cursor }. A change is { key, sort, siblings }. */
@@ -150,7 +161,7 @@ export class Bucket {
       try {
         for await (const line of this.#feedLines({ ...options, from: cursor })) {
           if (line.problem) throw new DynamoError(line.problem);
-          if (line.key) changes.push({ key: line.key, sort: line.sort, siblings: siblingsOf(line) });
+          if (line.key) changes.push(matchOf(line));
           if (!line.cursor) continue;
           cursor = line.cursor;
           yield { changes: changes.splice(0), cursor };
@@ -182,9 +193,20 @@ export class Bucket {
     }
   }
 
+  async #total(path, options) {
+    // The node must give up before this client does.
+    const timeout = `${Math.floor(this.timeoutMs * 0.9)}ms`;
+    const { text } = await this.#send('GET', [...path, 'total'], { timeout, ...options });
+    return JSON.parse(text, (name, value, { source }) => (name === 'sum' && source) || value);
+  }
+
+  async #page(path, options) {
+    return parse((await this.#send('GET', path, options)).text);
+  }
+
   async *#items(path, options) {
     do {
-      const page = parse((await this.#send('GET', path, options)).text);
+      const page = await this.#page(path, options);
       yield* page.items;
       options = { ...options, after: page.next };
     } while (options.after);

@@ -69,13 +69,20 @@ class Bucket:
 
     def total(self, key, **options):
         """Counts the items of a query that meet the conditions in `where`, and sums the fields in `sum`, as decimals."""
-        with self._send("GET", ["collections", key, "total"], options) as response:
-            return json.load(response, parse_float=decimal.Decimal)
+        return self._total(["collections", key], options)
 
     def find(self, index, term, **options):
         """Yields (key, sort key, siblings) for each match in a declared index, through all pages."""
-        for item in self._items(["indexes", index], {**options, "term": term}):
-            yield item["key"], item.get("sort"), _siblings(item)
+        yield from map(_match, self._items(["indexes", index], {**options, "term": term}))
+
+    def find_page(self, index, term, **options):
+        """Returns one page of those matches, and the token to pass as `after`. The last page has None."""
+        page = self._page(["indexes", index], {**options, "term": term})
+        return [_match(item) for item in page["items"]], page.get("next")
+
+    def find_total(self, index, term, **options):
+        """Like total, for the matches in a declared index."""
+        return self._total(["indexes", index], {**options, "term": term})
 
     def watch(self, cursor="beginning", until_caught_up=False, **options):
         """Yields each page of the feed as (changes, cursor). A change is (key, sort key, siblings)."""
@@ -88,7 +95,7 @@ class Bucket:
                         if "problem" in line:
                             raise DynamoError(line["problem"])
                         if "key" in line:
-                            changes.append((line["key"], line.get("sort"), _siblings(line)))
+                            changes.append(_match(line))
                             continue
                         yield changes, line["cursor"]
                         if until_caught_up and line["caughtUp"]:
@@ -99,10 +106,18 @@ class Bucket:
                     raise
             time.sleep(1)
 
+    def _total(self, path, options):
+        # The node must give up before this client does.
+        with self._send("GET", [*path, "total"], {"timeout": f"{int(self.timeout * 900)}ms", **options}) as response:
+            return json.load(response, parse_float=decimal.Decimal)
+
+    def _page(self, path, options):
+        with self._send("GET", path, options) as response:
+            return json.load(response)
+
     def _items(self, path, options):
         while True:
-            with self._send("GET", path, options) as response:
-                page = json.load(response)
+            page = self._page(path, options)
             yield from page["items"]
             if not page.get("next"):
                 return
@@ -116,7 +131,8 @@ class Bucket:
         """Tries each node in turn, but never repeats a write that may have taken effect."""
         route = "/".join(urllib.parse.quote(part, safe="") for part in ["buckets", self.name, *path])
         query = urllib.parse.urlencode(
-            {_parameter(k): str(v).lower() if isinstance(v, bool) else v for k, v in options.items()}, doseq=True)
+            {_parameter(k): str(v).lower() if isinstance(v, bool) else v for k, v in options.items() if v is not None},
+            doseq=True)
         headers = {**self.headers, "Content-Type": "application/json", **(headers or {})}
         for node in self.nodes:
             request = urllib.request.Request(f"{node}/{route}?{query}", body and body.encode(), headers, method=method)
@@ -156,6 +172,10 @@ class _StoredFloat(float):
 def _parameter(option):
     """sort_type stands for sort-type, and from_ for from."""
     return option.rstrip("_").replace("_", "-")
+
+
+def _match(item):
+    return item["key"], item.get("sort"), _siblings(item)
 
 
 def _siblings(document):
