@@ -30,7 +30,7 @@ public sealed record Scenario
         ["restores"] =
             new() { BacksUp = true, Restores = true, ChangesRing = true, ChangesN = true, Faults = [Fault.SlowDisk, Fault.Crash] },
         ["points"] = new() { StoresPoints = true, Reaps = true, Focus = Step.Delete, ChangesRing = true },
-        ["points-of-all-keys"] = new() { StoresPoints = true, ChangesRing = true, ChangesN = true },
+        ["points-of-all-keys"] = new() { StoresPoints = true, Undoes = true, ChangesRing = true, ChangesN = true },
         ["sessions"] = new() { HasSessions = true },
         ["grants"] = new() { Nodes = 4, HasTenant = true },
         ["journals"] = new() { HasJournals = true },
@@ -226,6 +226,9 @@ public sealed record Scenario
 
     /// <inheritdoc cref="Backups.PointOperator"/>
     public bool StoresPoints { get; init; }
+
+    /// <summary>The run ends with an undo on the healed cluster.</summary>
+    public bool Undoes { get; init; }
 
     /// <inheritdoc cref="Backups.RestoreOperator"/>
     public bool Restores { get; init; }

@@ -69,6 +69,17 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
     public IEnumerable<Violation> CheckLiveness()
     {
         var minW = cluster.State.Buckets.Values.Select(bucket => bucket.Options).Append(cluster.Shape.Default).Min(o => o.Quorum.W);
+        var members = AwaitCalm();
+        foreach (var node in members[..(minW - 1)]) cluster.Kill(node, losesTail: false);
+        var failure = cluster.Run(TryBackUpAsync(members[(minW - 1)..]), Limit);
+        workload.History.Tally.Judges(Rule.BackupEnds);
+        return failure is null ? [] : [new(Rule.BackupEnds, $"{minW - 1} of {members.Length} nodes are down: {failure}")];
+    }
+
+    /// <summary>Prepares the healed cluster for a complete backup.</summary>
+    /// <returns>Its members, in a random order.</returns>
+    public SimNode[] AwaitCalm()
+    {
         // A node that has left runs on for a moment, and answers no administrator.
         for (var end = cluster.World.Now + Limit; cluster.World.Now < end && cluster.Members.Any(IsDeparting);)
             cluster.World.RunFor(TimeSpan.FromSeconds(1));
@@ -77,10 +88,7 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
         // The manual's step after a reported loss. Whether the report was true is a matter of the rules on losses.
         foreach (var member in cluster.Run(_admin.ClusterAsync(members[0].Address, Patience), Limit).Present)
             cluster.Finish(_admin.AcceptLossesAsync(member, Patience));
-        foreach (var node in members[..(minW - 1)]) cluster.Kill(node, losesTail: false);
-        var failure = cluster.Run(TryBackUpAsync(members[(minW - 1)..]), Limit);
-        workload.History.Tally.Judges(Rule.BackupEnds);
-        return failure is null ? [] : [new(Rule.BackupEnds, $"{minW - 1} of {members.Length} nodes are down: {failure}")];
+        return members;
     }
 
     /// <summary>A backup counts as a read that must see all earlier acknowledged writes, of every key that is not in doubt.</summary>

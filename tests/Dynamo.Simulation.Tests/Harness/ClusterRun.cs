@@ -192,6 +192,8 @@ internal sealed class ClusterRun
         _found.AddRange(_points?.Check() ?? []);
         if (obstacles.Length == 0) JudgeApplications();
         _found.AddRange(_links?.Leaks() ?? []);
+        // An undo is no operation of the history, so it comes after the history's judgement.
+        if (_scenario.Undoes && obstacles.Length == 0) _found.AddRange(UndoCourses.UndoBesideLaterWrites(Host.Cluster, Host.Workload));
         if (_backups is null) return;
         // This check leaves nodes down.
         if (obstacles.Length == 0) _found.AddRange(_backups.CheckLiveness());
