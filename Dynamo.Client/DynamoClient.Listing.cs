@@ -106,11 +106,7 @@ public sealed partial class DynamoClient
 
     private string? EntriesBucket => Datacenter is { } site ? IndexBucket.Of(site) : null;
 
-    /// <summary>One page of the keys of all buckets. It may include deleted keys.</summary>
-    internal Task<ListPage> ListAllPageAsync(ReadOnlyMemory<byte> prefix, string token, RequestSettings settings) =>
-        ListPartitionAsync("", prefix, token, settings);
-
-    /// <summary>A page of one request, which ends with its partition. The empty bucket stands for all.</summary>
+    /// <summary>A page of one request, which ends with its partition. The empty bucket stands for all, and may list deleted keys.</summary>
     internal Task<ListPage> ListPartitionAsync(
         string bucket, ReadOnlyMemory<byte> prefix, string token, RequestSettings settings, int max = KeysPerPage) =>
         PartitionReaderOf(bucket, prefix, settings, ListContent.Keys, max)(token);

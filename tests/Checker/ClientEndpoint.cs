@@ -121,7 +121,7 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
                     Note(o, await (o.Session is null ? client.GetAsync(key, asked) : _session.GetAsync(key, asked)));
                     break;
                 case Verb.List when o.SpansBuckets:
-                    await ListPagesAsync(o, token => client.ListAllPageAsync(default, token, new(Timeout: timeout)));
+                    await ListPagesAsync(o, token => client.ListPartitionAsync("", default, token, new(Timeout: timeout)));
                     break;
                 case Verb.List when o.AllowsStale:
                     await ListPagesAsync(o, token => client.ListPageAsync(o.Key.Bucket, default, token, settings: asked));
