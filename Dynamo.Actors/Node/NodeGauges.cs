@@ -83,7 +83,7 @@ internal sealed class NodeGauges : IDisposable
         Show("dynamo.members.unreachable", "{node}", "Members that this node considers down.", now => now.Status.Unreachable.Length);
         Show("dynamo.ring.epoch", "{epoch}",
             "Epoch of the node's ring, which should match on all nodes; 0: none yet.", now => now.Status.RingEpoch);
-        Show("dynamo.transfers.waiting", "{partition}", "Partitions that the node is still to receive.",
+        Show("dynamo.transfers.waiting", "{partition}", "Partitions that a ring change still moves here. Refills do not count.",
             now => Placement.IncomingPartitions(now.View).Count());
         Show("dynamo.partitions.refilling", "{partition}", "Owned partitions in which the store may lack writes, and counts in no read.",
             now => now.Copies.Refilling.Count());

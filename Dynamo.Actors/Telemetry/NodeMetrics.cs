@@ -70,7 +70,7 @@ internal static class NodeMetrics
     /// <summary>Writes that came to this node's store, by cause.</summary>
     public static readonly EventCounter<WriteCause> Writes =
         new(Meter, "dynamo.replica.writes", "{write}",
-            "Writes that the store received, with causes such as put, read-repair, hint, anti-entropy and transfer.", "cause");
+            "Writes that the store received, by cause. A refill counts as anti-entropy, and a restore as transfer.", "cause");
 
     internal static readonly EventCounter FeedReads =
         new(Meter, "dynamo.feed.reads", "{key}", "States of keys that this node has read for feed consumers.");
@@ -85,7 +85,7 @@ internal static class NodeMetrics
 
     public static readonly EventCounter KeysDiffering = new(Meter, "dynamo.anti_entropy.differences", "{key}", "Keys that differed between this node and another owner, and were repaired.");
 
-    public static readonly EventCounter PartitionsReceived = new(Meter, "dynamo.transfers.received", "{partition}", "Partitions that this node has received.");
+    public static readonly EventCounter PartitionsReceived = new(Meter, "dynamo.transfers.received", "{partition}", "Partitions that ring changes have moved here.");
 
     public static readonly EventCounter BytesReceived = new(Meter, "dynamo.transfers.io", "By", "Bytes of keys and values that came in transfers of partitions.");
 

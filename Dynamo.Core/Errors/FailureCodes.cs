@@ -52,7 +52,9 @@ public static class FailureCodes
     /// <summary>The condition of a write is false.</summary>
     public const string ConditionFailed = "condition-failed";
 
-    /// <summary>The stored value cannot be decoded, or has another type.</summary>
+    /// <summary>
+    /// The stored value cannot be decoded or has another type, or a condition or a sum cannot judge it. See docs/use/totals.md.
+    /// </summary>
     public const string BadFormat = "bad-format";
 
     /// <summary>The update of a data type does not fit the key's value.</summary>

@@ -21,7 +21,7 @@ internal readonly record struct Verdict(decimal?[]? Summands, string? Fault = nu
     {
         if ((one.Fault ?? other.Fault) is { } fault) return Unknown(fault);
         var agree = one.Summands is null ? other.Summands is null : other.Summands?.SequenceEqual(one.Summands) == true;
-        return agree ? one : Unknown("its siblings would give different totals");
+        return agree ? one : Unknown("its siblings would give different totals: resolve them, and read again");
     }
 }
 

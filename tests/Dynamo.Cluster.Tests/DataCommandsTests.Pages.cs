@@ -30,7 +30,7 @@ public sealed partial class DataCommandsTests
     {
         var page = await File.ReadAllTextAsync($"{TutorialTests.RootOf()}/docs/use/totals.md");
         var session = TutorialTests.Blocks(page, "console").Single().TrimEnd().Split('\n').ToLookup(line => line[0] == '$');
-        var curls = TutorialTests.Blocks(page, "sh").Single();
+        var curls = TutorialTests.Blocks(page, "sh")[0];
         var http = new Uri(await nodes.Cli.HttpAsync()).Authority;
 
         var printed = await PasteAsync(string.Join('\n', session[true].Select(line => line[2..])));

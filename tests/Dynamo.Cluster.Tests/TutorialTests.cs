@@ -40,6 +40,13 @@ public sealed partial class TutorialTests : IDisposable
             PageAsync("learn/data-modelling.md"), PageAsync("learn/time-series.md"),
             PageAsync("use/indexes.md", start: "## Indexes by a C# function"), PageAsync("use/leases.md")))
         {
+            await FollowAsync(sequel);
+        }
+        await ReplayAsync(Blocks(await PageAsync("use/totals.md"), "console").Single());
+        await FollowAsync(await PageAsync("use/totals.md", start: "## C#"));
+
+        async Task FollowAsync(string sequel)
+        {
             await File.WriteAllTextAsync(Path.Combine(_dynamo.Folder, "Program.cs"), string.Concat(Blocks(sequel, "csharp")));
             await PasteAsync($"""
                 export PATH="$PWD/clone/artifacts/tools:$PATH"
