@@ -120,7 +120,8 @@ public sealed partial class DynamoClient
 
         Task<QueryReply> AskItemsAsync(SortRange rest, int size)
         {
-            var request = new QueryRequest(0, least, rest, size, asked, 0) { Stale = asked.Stale, WantsTally = true, IsCount = query.IsCount };
+            var request = new QueryRequest(0, least, rest, size, asked, 0)
+            { Stale = asked.Stale, WantsTally = true, IsCount = query.IsCount };
             return AskAsync(ResultForm.Query, request, asked, cancellation);
         }
 

@@ -85,7 +85,8 @@ internal static class NodeMetrics
 
     public static readonly EventCounter KeysDiffering = new(Meter, "dynamo.anti_entropy.differences", "{key}", "Keys that differed between this node and another owner, and were repaired.");
 
-    public static readonly EventCounter PartitionsReceived = new(Meter, "dynamo.transfers.received", "{partition}", "Partitions that ring changes have moved here.");
+    public static readonly EventCounter PartitionsReceived = new(Meter, "dynamo.transfers.received", "{partition}",
+        "Partitions that ring changes have moved here.");
 
     public static readonly EventCounter BytesReceived = new(Meter, "dynamo.transfers.io", "By", "Bytes of keys and values that came in transfers of partitions.");
 
