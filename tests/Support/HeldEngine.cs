@@ -184,6 +184,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public ulong? FindDigest(RecordKey key) => null;
 
+    public ulong? FindLastingDigest(StorageKey key) => null;
+
     public IReadOnlyList<StorageKey>? FindItems(StorageKey item, SortRange range, int max) => null;
 
     public void Prefetch(IReadOnlyList<StorageKey> keys, bool isDigestOnly) => inner.Prefetch(keys, isDigestOnly);
