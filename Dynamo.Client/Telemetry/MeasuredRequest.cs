@@ -25,7 +25,7 @@ internal sealed class MeasuredRequest
 
     private static readonly Histogram<double> OperationDuration = Meter.CreateHistogram(
         DatabaseConventions.OperationDuration, "s",
-            "Client latency by OpenTelemetry's conventions. Nodes do not export it.", advice: Seconds);
+        "Client latency by OpenTelemetry's conventions. Nodes do not export it.", advice: Seconds);
 
     private static readonly Counter<long> Retries = Meter.CreateCounter<long>(
         "dynamo.client.retries", "{try}", "Attempts after the first, following a rejection or timeout. Labels: operation.");
