@@ -68,6 +68,10 @@ internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counte
         return attempt;
     }
 
+    /// <summary>The ids of the reads that the node has not responded to, oldest first.</summary>
+    public long[] ReadsAt(NodeId node) =>
+        [.. Open.Values.Where(open => open.Node == node && open.Call.Request is not WriteRequest).Select(open => open.Id).Order()];
+
     /// <summary>Whether a node that owes the call a response is sending over a slow link.</summary>
     public bool IsArriving(Call call, SlowTransfers transfers)
     {

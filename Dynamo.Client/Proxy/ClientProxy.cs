@@ -111,7 +111,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
                 Release(held => ReferenceEquals(held.Check, unsent));
                 break;
             case DeadLetter: break;
-            case DisassociatedEvent lost: _cluster.Disconnected(_cluster.AddressOf(lost.RemoteAddress)); break;
+            case DisassociatedEvent lost: OnDisconnected(_cluster.AddressOf(lost.RemoteAddress)); break;
             case Flush:
                 if (OnFlush()) return;
                 break;
@@ -348,11 +348,20 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     }
 
     // A message that remoting could not send had no effect, so its requests go to another replica at once.
-    private void OnUnsent(ClientBatch batch)
+    private void OnUnsent(ClientBatch batch) => Reroute(batch.Requests.Select(request => request.Id));
+
+    // The responses may be lost with the connection. A read has no effect, so it need not wait for its timeout.
+    private void OnDisconnected(NodeAddress address)
     {
-        foreach (var request in batch.Requests)
+        _cluster.Disconnected(address);
+        if (_router.NodeAt(address) is { } node) Reroute(_attempts.ReadsAt(node));
+    }
+
+    private void Reroute(IEnumerable<long> attemptIds)
+    {
+        foreach (var id in attemptIds)
         {
-            if (_attempts.Close(request.Id) is { } attempt) Do(attempt.Call, attempt.Call.Route.NotSent(attempt.Node, _router, Now));
+            if (_attempts.Close(id) is { } attempt) Do(attempt.Call, attempt.Call.Route.NotSent(attempt.Node, _router, Now));
         }
     }
 

@@ -92,7 +92,7 @@ internal sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, Tim
         return --_open == 0 ? GiveUp(router) : CallStep.Wait.Instance;
     }
 
-    /// <summary>The message could not be sent, so it had no effect.</summary>
+    /// <summary>The attempt has had no effect: its message could not be sent, or it is a read whose connection has closed.</summary>
     public CallStep NotSent(NodeId node, Router router, TimeSpan now)
     {
         router.Reach.Failed(node, now);

@@ -34,6 +34,25 @@ public sealed class ConnectionCheckTests(Peers peers) : ClientTest(peers)
         Assert.Equal((isServed, false), (put.IsDone, put.Error?.MayHaveTakenEffect ?? false));
     }
 
+    [Fact]
+    public async Task A_get_whose_connection_closes_goes_to_the_next_replica_and_a_put_does_not()
+    {
+        using var system = NewSystem();
+        await using var dynamo = await ConnectInAsync(system);
+        var (first, second) = (Coordinators[Walk[0]], Coordinators[Walk[1]]);
+        var put = dynamo.TryPutAsync("cart", new byte[1], DynamoContext.None);
+        first.ExpectMsg<ClientBatch>(Given.Long);
+        var get = dynamo.GetAsync("cart");
+        first.ExpectMsg<ClientBatch>(Given.Long);
+
+        TransportCommands.Reconnect(system, NodePaths.AddressOf(system, State.Members[Walk[0]].Address));
+
+        var again = Assert.IsType<GetRequest>(Assert.Single(second.ExpectMsg<ClientBatch>(Given.Long).Requests));
+        second.Sender.Tell(new ClientReplies([new GetReply(again.Id, [new byte[1]], default, 2)], StateHash));
+        Assert.True((await get.WaitAsync(Given.Long)).IsFound);
+        Assert.False(put.IsCompleted);
+    }
+
     private sealed class Coordinator(bool serves) : UntypedActor
     {
         protected override void OnReceive(object message) => Sender.Tell(new ClientReplies(
