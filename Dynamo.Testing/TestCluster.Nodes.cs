@@ -66,8 +66,8 @@ public sealed partial class TestCluster
     }
 
     /// <summary>Starts a node under a name that is in use.</summary>
-    internal ActorSystem StartSecond(NodeId name, IStorageEngine engine, string hocon = "") =>
-        StartSystem(name, engine, FreeAddress(), hocon);
+    internal ActorSystem StartSecond(NodeId name, IStorageEngine engine, string hocon = "", NodeAddress? at = null) =>
+        StartSystem(name, engine, at ?? FreeAddress(), hocon);
 
     private async Task FoundAsync()
     {

@@ -158,7 +158,7 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         var wasServing = _life.IsServing;
         _detection.Begin();
         _life.DetectPause();
-        if (IsSilent && message is not (Due.Tick or Ping or Pong or DirectoryRequest)) return;
+        if (IsSilent && message is not (Due.Tick or Ping or Pong or DirectoryRequest or ClusterDirectory)) return;
         switch (message)
         {
             case Due.Round: OnRound(); break;
@@ -265,7 +265,8 @@ internal sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void OnDirectory(ClusterDirectory directory)
     {
-        if (_search.OnDirectory(directory) is { } chosen) SendSyn(chosen);
+        if (!IsSilent && _search.OnDirectory(directory) is { } chosen) SendSyn(chosen);
+        _admission.NoteCluster(directory, Sender);
     }
 
     // ---- messages from peers, in the order of a round

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Dynamo.Core.Gossip;
+using Dynamo.Core.Identity;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -106,7 +107,7 @@ internal sealed class NameChecks(IGossipNode node, OwnLifecycle life, Refusals r
     {
         switch (effect)
         {
-            case NameEffect.PingHolder(var holder, var number): GossiperAt(holder).Tell(new Ping(node.Origin, number)); break;
+            case NameEffect.PingHolder(var holder, var number): PingHolder(holder, number); break;
             case NameEffect.NameIsFree(var former, _) when former.Id == node.Self.Id:
                 life.On(new LifeEvent.NameIsFree());
                 node.Change(node.State.With(former));
@@ -119,6 +120,14 @@ internal sealed class NameChecks(IGossipNode node, OwnLifecycle life, Refusals r
                 GossiperAt(newcomer).Tell(NameRefusal(holder.Id, new NameHolder(holder.Address, holder.Incarnation, NameClaim.Member)));
                 break;
         }
+    }
+
+    // A pong shows no cluster id. The directory does, and arrives first, so the pong of another cluster's node is ignored.
+    private void PingHolder(NodeAddress holder, long number)
+    {
+        var gossiper = GossiperAt(holder);
+        if (ClusterId.Of(node.State) is not null) gossiper.Tell(DirectoryRequest.Whole);
+        gossiper.Tell(new Ping(node.Origin, number));
     }
 
     private void Spread(NodeId name, NodeAddress kept, NodeAddress refused)

@@ -40,6 +40,13 @@ internal sealed class PeerAdmission(
         mismatches.RefusedBy(refused, sender);
     }
 
+    /// <summary>Notes a mismatch if a peer's directory has another cluster's id.</summary>
+    public void NoteCluster(ClusterDirectory directory, IActorRef sender)
+    {
+        if (ClusterId.Of(node.State) is not { } own || ClusterId.Of(directory.State) is not { } theirs) return;
+        if (own != theirs && AddressOf(sender) is { } peer) mismatches.Refused(directory.Node, peer, Refusal.OtherCluster);
+    }
+
     // The id is compared before all that could end a node: its name, its level and its removal concern only its own cluster.
     private bool IsAdmitted(IGossip gossip, Origin from, NodeAddress? at, IActorRef sender)
     {

@@ -93,6 +93,24 @@ public sealed class NameConflictTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    public async Task A_node_comes_back_at_another_address_although_its_namesake_in_another_cluster_has_the_former_one()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var admin = DynamoAdmin.Open();
+        var former = cluster.AddressOf(Given.N1);
+        await cluster.CrashAsync(Given.N1);
+        var alone = "dynamo.cluster { founders = [], seeds = [] }";
+        var namesake = cluster.StartSecond(Given.N1, new MemoryEngine(new StoreId(99)), alone, at: former);
+        await AwaitAsync(async () => (await admin.ClusterAsync(former, TimeSpan.FromSeconds(1))).Ring.Epoch > 0);
+
+        cluster.StartElsewhere(Given.N1, withData: true);
+
+        await cluster.AwaitMembershipAsync();
+        await AssertKeptAsync(cluster, admin);
+        Assert.False(IsGone(namesake));
+    }
+
+    [Fact]
     public async Task Of_two_nodes_that_begin_together_with_one_name_and_no_other_member_exactly_one_ends()
     {
         await using var cluster = await TestCluster.StartAsync(1, new() { Hocon = "dynamo.bucket { n = 1, r = 1, w = 1 }" });
