@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
@@ -17,6 +18,7 @@ public sealed class AccountsTests(ITestOutputHelper output) : IDisposable
     private readonly int _port = Cli.FreePorts(10);
     private readonly Dictionary<int, Process> _processes = [];
     private readonly int[] _bookings = new int[Accounts];
+    private readonly ConcurrentQueue<string> _log = [];
     private volatile bool _isOver;
 
     [Fact]
@@ -41,13 +43,13 @@ public sealed class AccountsTests(ITestOutputHelper output) : IDisposable
         for (var account = 0; account < Accounts; account++)
             Assert.Equal(SumUpTo(_bookings[account]), await SendAsync(HttpMethod.Get, $"a{account}"));
         await Task.WhenAll(all.Select(AwaitLedgerAsync));
-        output.WriteLine($"{_bookings.Sum()} bookings");
     }
 
     public void Dispose()
     {
         _isOver = true;
         foreach (var process in _processes.Keys.ToArray()) Kill(process);
+        output.WriteLine($"bookings by account: {string.Join(' ', _bookings)}\n{string.Join('\n', _log.TakeLast(300))}");
         _http.Dispose();
         _dynamo.Dispose();
     }
@@ -104,7 +106,9 @@ public sealed class AccountsTests(ITestOutputHelper output) : IDisposable
         string[] arguments =
             [Programs.Sample("Accounts"), "--process", $"{process}", "--port", $"{_port}", "--data", _dynamo.Folder];
         var start = new ProcessStartInfo("dotnet", arguments) { UseShellExecute = false, RedirectStandardOutput = true };
-        (_processes[process] = Process.Start(start)!).BeginOutputReadLine();
+        var started = _processes[process] = Process.Start(start)!;
+        started.OutputDataReceived += (_, line) => _log.Enqueue($"{DateTime.UtcNow:T} process {process}: {line.Data}");
+        started.BeginOutputReadLine();
         return Waiting.UntilAsync(
             async () => await TrySendAsync(process, HttpMethod.Get, "unused") == "0", Limit, $"process {process}");
     }
