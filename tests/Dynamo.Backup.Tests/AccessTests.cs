@@ -8,6 +8,7 @@ using Dynamo.Tests.Support;
 namespace Dynamo.Backup.Tests;
 
 /// <summary>Grants and protected buckets in backups and restores.</summary>
+[Trait("Level", "Gate")]
 public sealed class AccessTests
 {
     private static readonly Grant Kept = new("token:a", AccessRight.Read, "s", GrantScope.Prefix);

@@ -3,6 +3,7 @@ using Dynamo.Backup.Format;
 namespace Dynamo.Backup.Tests;
 
 /// <summary>The base beneath a delta has the values that were deleted since, so it must not be used for ever.</summary>
+[Trait("Level", "Gate")]
 public sealed class ErasureTests
 {
     private const int Keys = 200;

@@ -6,6 +6,7 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Backup.Tests;
 
+[Trait("Level", "Gate")]
 public sealed class FeedTests
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);

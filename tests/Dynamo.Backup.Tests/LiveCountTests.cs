@@ -11,6 +11,7 @@ using static Dynamo.Tests.Support.Given;
 namespace Dynamo.Backup.Tests;
 
 /// <summary>The numbers that pruning compares, in the backups of a cluster.</summary>
+[Trait("Level", "Gate")]
 public sealed class LiveCountTests
 {
     private const int Keys = 40;

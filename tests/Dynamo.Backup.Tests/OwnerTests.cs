@@ -9,6 +9,7 @@ using Dynamo.Tests.Support;
 namespace Dynamo.Backup.Tests;
 
 /// <summary>A backup belongs to the cluster that wrote it.</summary>
+[Trait("Level", "Gate")]
 public sealed class OwnerTests
 {
     [Theory]

@@ -7,6 +7,7 @@ using Dynamo.Tests.Support;
 namespace Dynamo.Backup.Tests;
 
 /// <summary>Restores of a whole backup.</summary>
+[Trait("Level", "Gate")]
 public sealed class RestoreTests
 {
     private static readonly BucketOptions Single = Given.Bucket(1, 1, 1);
