@@ -21,7 +21,6 @@ public sealed partial class ErasureTests : IDisposable
 
     // Only a node's own process shows how it loads RocksDB, on which the list of blob files depends.
     [Fact]
-    [Trait("Level", "Gate")]
     public Task After_the_steps_no_file_of_RocksDB_has_the_value_or_the_term() => AssertErasedAsync("rocksdb");
 
     [Fact]

@@ -52,6 +52,7 @@ public sealed class InitTests
     }
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_crash_of_all_nodes_at_any_moment_of_init_gives_one_cluster_and_no_loss()
     {
         for (var ms = 0; ms < 120; ms += 4)

@@ -10,6 +10,7 @@ public sealed class LedgerModelTests
     public static TheoryData<LedgerMutation> Mutations => [.. Enum.GetValues<LedgerMutation>().Except([LedgerMutation.None])];
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void Balances_ledgers_and_acknowledgements_agree() => Assert.Null(FirstViolation(LedgerMutation.None));
 
     [Theory]

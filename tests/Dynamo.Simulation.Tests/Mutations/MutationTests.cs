@@ -98,6 +98,7 @@ public sealed class MutationTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Scripted))]
+    [Trait("Level", "Soak")]
     public void A_scripted_course_breaks_the_rule_only_with_the_mutation(string mutation)
     {
         var course = Courses.ByMutation[mutation];

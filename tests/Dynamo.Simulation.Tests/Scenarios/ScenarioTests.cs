@@ -9,13 +9,12 @@ public sealed class ScenarioTests(ITestOutputHelper output) : Judging(output)
 {
     public static TheoryData<string> Scenarios => [.. Scenario.Names];
 
-    // One seed of a fleet takes as long as ten others.
-    public static TheoryData<string> SmallScenarios => [.. Scenario.Names.Where(name => !Scenario.Named(name).IsFleet)];
-
+    // The swarm draws its features and faults from those of the other scenarios.
     [Theory]
-    [MemberData(nameof(SmallScenarios))]
-    public void Every_promise_holds_in_the_first_seeds(string scenario) =>
-        AssertReached(scenario, run => run.Acked > 0, fixedSeeds: scenario == Scenario.SwarmName ? 2 : 1);
+    [InlineData("usual", 1)]
+    [InlineData(Scenario.SwarmName, 4)]
+    public void Every_promise_holds_in_the_first_seeds(string scenario, int seeds) =>
+        AssertReached(scenario, run => run.Acked > 0, fixedSeeds: seeds);
 
     [Theory]
     [MemberData(nameof(Scenarios))]
