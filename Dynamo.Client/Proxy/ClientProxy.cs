@@ -292,6 +292,8 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         attempt.Call.Lane.Shedding.Served(attempt.Call, now);
         if (reply is RequestFailed { MayBeWritten: false } refusal && attempt.Call.Route.MayBeDoneElsewhere) attempt.Call.EndWith(Failures.Unclear(refusal));
         else attempt.Call.EndWith(reply, attempt.Node);
+        // The failure stays the call's outcome, unless another node responds in time.
+        if (Failures.IsWantOfAnswers(reply) && attempt.Call.Route.AwaitsOthersThan(attempt.Node)) return;
         End(attempt.Call);
     }
 

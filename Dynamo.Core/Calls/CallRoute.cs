@@ -30,7 +30,7 @@ internal sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, Tim
     // Nodes that were sent the request and have not answered or failed yet.
     private int _open;
 
-    /// <summary>The nodes that were sent the request, in order: almost always one.</summary>
+    /// <summary>The nodes that were sent the request: almost always one.</summary>
     public ImmutableArray<NodeId> Tried { get; private set; } = [];
 
     /// <summary>Null: the request does not go around a node that lags.</summary>
@@ -97,6 +97,18 @@ internal sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, Tim
     {
         router.Reach.Failed(node, now);
         return Failed(node, router, now);
+    }
+
+    /// <summary>A node has missed its quorum. It may be cut off, so a read waits for the other nodes that it was sent to.</summary>
+    /// <returns>False: this failure ends the request.</returns>
+    public bool AwaitsOthersThan(NodeId node)
+    {
+        if (isWrite || _open < 2) return false;
+        _open--;
+        if (_hedged == node) _hedged = null;
+        // Only the last node counts as late, and this one has responded.
+        Tried = Tried.Remove(node).Insert(0, node);
+        return true;
     }
 
     /// <summary>Call when <see cref="IsDue"/>.</summary>

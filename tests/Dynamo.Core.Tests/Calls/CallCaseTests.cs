@@ -40,6 +40,7 @@ public sealed class CallCaseTests
             ["begun"] => _call.Next(_router, _now),
             ["at", var ms] => TimePassed(TimeSpan.FromMilliseconds(int.Parse(ms))),
             ["late", "at", var ms] => _call.Hedge(_router, _now = TimeSpan.FromMilliseconds(int.Parse(ms))),
+            [var node, "no-quorum"] => _call.AwaitsOthersThan(new(node)) ? null : new CallStep.GiveUp(CallFailure.Refused, "no quorum"),
             [var node, "not-sent"] => _call.NotSent(new NodeId(node), _router, _now),
             [var node, var kind, var reason] => _call.Refused(new NodeId(node), KindOf(kind), reason, _router, _now),
             [var node, var kind, var reason, "alone"] => _call.Refused(new NodeId(node), KindOf(kind), reason, _router, _now, goesOn: false),

@@ -76,6 +76,26 @@ public sealed class CutClientTests
     });
 
     [Theory]
+    [InlineData(3, null)]
+    [InlineData(30, typeof(DynamoQuorumException))]
+    public void A_node_that_is_cut_off_fails_no_read_that_the_others_serve_in_time(int lag, Type? failure) => OwnThread.Run(() =>
+    {
+        var world = new SimWorld(1);
+        using var cluster = new SimCluster(world, new(Nodes: 3));
+        cluster.AwaitFounding();
+        var client = cluster.Client(Name, resendsPuts: false);
+        Put(cluster, client, "key");
+        SimNode[] others = [.. cluster.Nodes.Skip(1)];
+        foreach (var node in others) world.Network.Cut(cluster.Nodes[0].Id.Name, node.Id.Name);
+        world.RunFor(TimeSpan.FromSeconds(20));
+        foreach (var node in others) world.Network.Lags[(node.Id.Name, Name)] = TimeSpan.FromSeconds(lag);
+
+        var got = cluster.Run(client.TryGetAsync("key", new RequestSettings(Timeout: TimeSpan.FromSeconds(8))), Limit);
+
+        Assert.Equal(failure, got.Error?.GetType());
+    });
+
+    [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
