@@ -85,7 +85,7 @@ internal sealed class FrameWriter(Wire wire, SocketTransportSettings settings, R
         try
         {
             while (Take()) await SendTaken();
-            if (MayFinish()) await wire.FinishSending();
+            if (MayFinish()) wire.FinishSending();
         }
         catch (Exception e)
         {

@@ -21,11 +21,8 @@ internal class Wire(Socket socket, Stream stream) : IDisposable
     public ValueTask Send(ReadOnlyMemory<byte> bytes) => stream.WriteAsync(bytes);
 
     /// <summary>Tells the peer that nothing more comes; bytes sent before still arrive. Receiving goes on.</summary>
-    public virtual ValueTask FinishSending()
-    {
-        socket.Shutdown(SocketShutdown.Send);
-        return ValueTask.CompletedTask;
-    }
+    /// <remarks>TLS sends no close_notify, which OpenSSL cannot do beside a receive. Frames show a truncation by their lengths.</remarks>
+    public void FinishSending() => socket.Shutdown(SocketShutdown.Send);
 
     public void Dispose() => stream.Dispose();
 }

@@ -58,12 +58,6 @@ internal sealed class TlsWire : Wire
             timeout));
     }
 
-    public override async ValueTask FinishSending()
-    {
-        await _stream.ShutdownAsync();
-        await base.FinishSending();
-    }
-
     // .NET's own words name its callback, or the parts of a frame.
     private static async Task<Wire> Authenticated(
         Socket socket, Stream plain, SslStreamCertificateContext? dialledWith, Func<SslStream, Action<string>, Task> authenticate)

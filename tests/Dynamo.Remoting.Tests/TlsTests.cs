@@ -27,6 +27,24 @@ public class TlsTests(TestCertificate certificate) : TransportTest, IClassFixtur
     }
 
     [Fact]
+    public async Task Leaving_while_frames_arrive_delivers_what_was_written()
+    {
+        var (a, b) = (await Start(certificate.Hocon()), await Start(certificate.Hocon()));
+        for (var round = 0; round < 40; round++)
+        {
+            var (here, hereInbox, there, thereInbox) = await a.TalkTo(b);
+            for (var i = 0; i < 200; i++) await Write(there, Numbered(i, 4000));
+            await hereInbox.Next();
+
+            await Write(here, Numbered(round, 100));
+            here.Disassociate("it has said all", Log);
+
+            AssertNumbered(round, 100, Assert.Single(await thereInbox.Rest()));
+            await hereInbox.Ended;
+        }
+    }
+
+    [Fact]
     public async Task An_untrusted_certificate_is_refused_when_it_is_validated()
     {
         var (a, b) = (await Start(certificate.Hocon(suppressValidation: false)), await Start(certificate.Hocon()));
