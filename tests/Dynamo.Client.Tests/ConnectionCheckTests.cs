@@ -21,15 +21,19 @@ public sealed class ConnectionCheckTests(Peers peers) : ClientTest(peers)
         system.EventStream.Subscribe(events, typeof(DisassociatedEvent));
         TransportCommands.Reconnect(system, NodePaths.AddressOf(system, State.Members[swapped].Address));
         events.ExpectMsg<DisassociatedEvent>(Given.Long);
+        var isChecked = new TaskCompletionSource();
         gossiper.SetAutoPilot(new Akka.TestKit.DelegateAutoPilot((sender, _) =>
         {
+            isChecked.TrySetResult();
             sender.Tell(new ClusterDirectory(name, swapped, State, StateHash, [], BucketOptions.Default, new(1024, 1 << 20)));
             return Akka.TestKit.AutoPilot.KeepRunning;
         }));
-        foreach (var node in Walk) Play(node, NodePaths.Coordinator, Sys.ActorOf(Props.Create(() => new Coordinator(node == swapped))));
+        // The put goes round the nodes until a final refusal ends it. A timeout could meet an attempt in flight.
+        Func<bool> isFinal = () => !isServed && isChecked.Task.IsCompleted;
+        foreach (var node in Walk)
+            Play(node, NodePaths.Coordinator, Sys.ActorOf(Props.Create(() => new Coordinator(node == swapped, isFinal))));
 
-        var settings = new RequestSettings(Timeout: isServed ? null : TimeSpan.FromSeconds(2));
-        var put = await dynamo.TryPutAsync("cart", new byte[1], DynamoContext.None, settings);
+        var put = await dynamo.TryPutAsync("cart", new byte[1], DynamoContext.None);
 
         Assert.Equal((isServed, false), (put.IsDone, put.Error?.MayHaveTakenEffect ?? false));
     }
@@ -53,12 +57,13 @@ public sealed class ConnectionCheckTests(Peers peers) : ClientTest(peers)
         Assert.False(put.IsCompleted);
     }
 
-    private sealed class Coordinator(bool serves) : UntypedActor
+    private sealed class Coordinator(bool serves, Func<bool> isFinal) : UntypedActor
     {
         protected override void OnReceive(object message) => Sender.Tell(new ClientReplies(
             [.. ((ClientBatch)message).Requests.Select(ReplyTo)], StateHash));
 
-        private ClientReply ReplyTo(ClientRequest request) =>
-            serves ? new PutReply(request.Id, default, 1, []) : new RequestFailed(request.Id, FailureKind.WrongNode, "is drained");
+        private ClientReply ReplyTo(ClientRequest request) => serves
+            ? new PutReply(request.Id, default, 1, [])
+            : new RequestFailed(request.Id, isFinal() ? FailureKind.NotStored : FailureKind.WrongNode, "refused");
     }
 }
