@@ -92,8 +92,9 @@ internal sealed class DynamoFeatures(LoadedSystem system) : IFeatures
     private static IEnumerable<DynamoKey> BatchFrom(int key) =>
         Enumerable.Range(key % (Keys - Batch), Batch).Select(next => new DynamoKey($"k{next}", "plain"));
 
+    // A page that takes a second ends early, so the query may need more than one.
     private async Task QueryAsync(DynamoQuery query) =>
-        Expect(Page, (await _client.QueryPageAsync(query with { Limit = Page })).Items.Count);
+        Expect(Page, await _client.QueryAsync(query with { Limit = Page }).CountAsync());
 
     private Task OverwriteItemAsync(int key) => _client.OverwriteAsync(new("k", "items") { Sort = $"{key % Items:d6}" }, _value);
 
