@@ -21,6 +21,7 @@ internal sealed class RelayedCluster : IAsyncDisposable
     private readonly CancellationToken _cancellation;
     private volatile TaskCompletionSource? _partition;
     private volatile int _liveNodes = Nodes;
+    private volatile bool _isInitialized;
 
     private RelayedCluster(Peer nodes, CancellationToken cancellation)
     {
@@ -41,6 +42,7 @@ internal sealed class RelayedCluster : IAsyncDisposable
             for (var node = 0; node < Nodes; node++) cluster.OpenRelay(node);
             await new HostCommands(build.Path, RelayedNodes.SystemName, memoryMiB: 0, [.. nodes.Addresses.Select(RelayedNodes.PortsOf)])
                 .InitAsync();
+            cluster._isInitialized = true;
             for (var node = 0; node < Nodes; node++) await cluster.UntilReadyAsync(node);
             return cluster;
         }
@@ -85,6 +87,8 @@ internal sealed class RelayedCluster : IAsyncDisposable
     private Func<Task> GateOf(Socket connection, int callee)
     {
         var caller = SocketOwners.IndexOfCaller(connection, _nodes.NodeIds);
+        // The command that creates the cluster is the only other caller.
+        if (caller < 0 && !_isInitialized) return () => Task.CompletedTask;
         // The relay closes such a connection, because it might cross the partition. A node dials again.
         if (caller < 0) throw new BenchException("a connection to a node is not from a node");
         if (IsInMinority(caller) == IsInMinority(callee)) return () => Task.CompletedTask;
