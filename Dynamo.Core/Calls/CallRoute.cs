@@ -164,6 +164,8 @@ internal sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, Tim
     {
         _open--;
         if (_hedged == node) _hedged = null;
+        // A write that left now could only end in doubt.
+        if (_open == 0 && now >= _deadline) return GiveUp(router);
         return Tried[^1] == node || _open == 0 ? Next(router, now) : CallStep.Wait.Instance;
     }
 

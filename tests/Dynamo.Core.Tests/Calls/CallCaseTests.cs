@@ -42,6 +42,8 @@ public sealed class CallCaseTests
             ["late", "at", var ms] => _call.Hedge(_router, _now = TimeSpan.FromMilliseconds(int.Parse(ms))),
             [var node, "no-quorum"] => _call.AwaitsOthersThan(new(node)) ? null : new CallStep.GiveUp(CallFailure.Refused, "no quorum"),
             [var node, "not-sent"] => _call.NotSent(new NodeId(node), _router, _now),
+            [var node, "not-sent", "at", var ms] =>
+                _call.NotSent(new NodeId(node), _router, _now = TimeSpan.FromMilliseconds(int.Parse(ms))),
             [var node, var kind, var reason] => _call.Refused(new NodeId(node), KindOf(kind), reason, _router, _now),
             [var node, var kind, var reason, "alone"] => _call.Refused(new NodeId(node), KindOf(kind), reason, _router, _now, goesOn: false),
             _ => throw new FormatException(string.Join(' ', words)),
