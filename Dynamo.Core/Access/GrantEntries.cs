@@ -37,13 +37,19 @@ internal static class GrantEntries
     }
 
     /// <summary>Another cluster's grants and default, except those that would allow more than an own entry does.</summary>
-    public static TaggedEntries WithoutRaises(TaggedEntries theirs, TaggedEntries own)
+    /// <param name="foundedMs">When the own cluster was founded. Its operators' changes have no lower version.</param>
+    public static TaggedEntries WithoutRaises(TaggedEntries theirs, TaggedEntries own, long foundedMs)
     {
         var kept = TaggedEntries.Empty;
         if (DeniesByDefault(theirs)) kept = WithDefault(kept, denies: true, DefaultOf(theirs).Version);
         var ownByCredential = All(own).ToLookup(grant => grant.Credential, StringComparer.Ordinal);
         foreach (var grant in All(theirs).Where(grant => !Raises(grant, [.. ownByCredential[grant.Credential]])))
-            kept = kept.With(EntryTag.Grant, NameOf(grant), Of(theirs, grant));
+        {
+            var version = Of(theirs, grant).Version;
+            // Only a revocation may win over a change that is missing from the own entries.
+            if (grant.Right != AccessRight.None) version = Math.Min(version, Math.Max(Of(own, grant).Version, foundedMs));
+            kept = With(kept, grant, version);
+        }
         return kept;
     }
 

@@ -3,7 +3,7 @@ namespace Dynamo.Core.Buckets;
 /// <summary>A bucket's change feed. Of two settings the higher id wins, then the longer retention.</summary>
 /// <param name="Id">
 /// Cursors name it, and it rises whenever they can no longer be honoured. Its high bits are the generation that an
-/// operator has set, and its low bits count this site's renewals. 0: the bucket never had a feed.
+/// operator has set, and its low bits count this site's renewals. 0: no feed was ever turned on or off.
 /// </param>
 /// <param name="RetentionMs">0: the feed is off.</param>
 internal readonly record struct FeedSetting(long Id, long RetentionMs)

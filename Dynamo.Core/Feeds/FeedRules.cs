@@ -32,12 +32,22 @@ internal static class FeedRules
     {
         if (StorageKey.WhyNotBucket(bucket) is { } reason) return (state, reason);
         var feed = state.FeedOf(bucket);
-        if (retentionMs == feed.RetentionMs) return (state, null);
-        if (retentionMs != 0 && WhyNot(state, feed, retentionMs, maxSkew) is { } bad)
-            return (state, $"bucket {bucket}: {bad}");
+        // A first "off" is recorded too, so that a restore or a marked disk leaves it alone.
+        if (feed != default && retentionMs == feed.RetentionMs) return (state, null);
+        if (WhyNot(state, feed, retentionMs, maxSkew) is { } bad) return (state, $"bucket {bucket}: {bad}");
         if (KeepsCursors(feed, retentionMs)) return (state.With(bucket, feed with { RetentionMs = retentionMs }), null);
         var generation = Math.Max(SharedOf(state, bucket).Generation + 1, nowMs);
         return (Replace(state, bucket, FeedSetting.Of(generation, retentionMs)), null);
+    }
+
+    /// <summary>Gives a bucket that has no setting the feed of another cluster's disk, which loses to every command.</summary>
+    public static ClusterState AddFromDisk(ClusterState state, string bucket, FeedSetting theirs)
+    {
+        var own = state.FeedOf(bucket);
+        if (own != default || !theirs.IsOn) return state;
+        if (WhyNot(state, own, theirs.RetentionMs, maxSkew: TimeSpan.Zero) is not null) return state;
+        state = state.With(bucket, FeedSetting.Of(DiskGenerationOf(state), theirs.RetentionMs));
+        return Note(state, EntryTag.FeedAdopted, bucket, FeedSetting.Of(generation: 1, theirs.RetentionMs));
     }
 
     /// <returns>Why the cursors with a feed id are no longer valid; null: no change of the feed has ended them.</returns>
@@ -132,11 +142,15 @@ internal static class FeedRules
         var own = state.FeedOf(bucket);
         var noted = state.Entries[EntryTag.FeedAdopted, bucket].Version;
         var storedRecovery = state.Entries[EntryTag.RingRecovery, ""].Version;
-        var isLocal = noted > 0 && (own.Generation == BootstrapOf(state) || own.Generation == storedRecovery);
+        var isNamedAfterSite = own.Generation == BootstrapOf(state) || own.Generation == DiskGenerationOf(state);
+        var isLocal = noted > 0 && (isNamedAfterSite || own.Generation == storedRecovery);
         return FeedSetting.Of(isLocal ? noted : Math.Max(noted, own.Generation), own.RetentionMs);
     }
 
     private static long BootstrapOf(ClusterState state) => FoundingIds.TimeOf(new RollCalls(state).Bootstrap);
+
+    // Just below the generation of an operator's first feed.
+    private static long DiskGenerationOf(ClusterState state) => Math.Max(BootstrapOf(state) - 1, 1);
 
     private static bool IsNews(ClusterState state, string bucket, FeedSetting theirs) =>
         SharedOf(state, bucket) is var own && own.Merge(theirs.Shared()) != own;
@@ -165,12 +179,13 @@ internal static class FeedRules
         && feed is { Id: < long.MaxValue / 2, RetentionMs: 0 or (>= MinRetentionMs and <= MaxRetentionMs) };
 
     private static string? WhyNot(ClusterState state, FeedSetting feed, long retentionMs, TimeSpan maxSkew) =>
-        retentionMs is < MinRetentionMs or > MaxRetentionMs ? "the retention of a feed must be from 10s to 365d"
+        feed.Id == 0 && state.BucketTable.Feeds.Length >= MaxEntries
+            ? $"the limit of {MaxEntries} buckets whose feed was turned on or off is reached"
+        : retentionMs == 0 ? null
+        : retentionMs is < MinRetentionMs or > MaxRetentionMs ? "the retention of a feed must be from 10s to 365d"
         : retentionMs < 4 * maxSkew.TotalMilliseconds
             ? "the retention of a feed must be at least four times dynamo.clock.max-skew"
         : !feed.IsOn && state.Feeds().Count() >= MaxFeeds ? $"the limit of {MaxFeeds} feeds is reached"
-        : feed.Id == 0 && state.BucketTable.Feeds.Length >= MaxEntries
-            ? $"the limit of {MaxEntries} buckets that have or had a feed is reached"
         : null;
 
     private static bool HasChanged(ClusterState state, string bucket, long cursorId, EntryTag change) =>

@@ -27,15 +27,17 @@ internal sealed class ForeignDisk(ClusterState disk, NodeId self, string site, B
     public ClusterState Join(ClusterState cluster)
     {
         var state = cluster;
+        // The oldest clusters have the id 0, which is no version.
+        var foundedMs = Math.Max(FoundingIds.TimeOf(cluster.Header.FoundingId), RegisterVersion);
         foreach (var bucket in disk.BucketTable.Records.Keys)
         {
             state = AddLinearizable(state, bucket);
             state = AddOptions(state, bucket);
             state = AddSwitches(state, bucket);
-            state = AddFeed(state, bucket);
-            state = AddIndexes(state, bucket);
+            state = FeedRules.AddFromDisk(state, bucket, disk.FeedOf(bucket));
+            state = AddIndexes(state, bucket, foundedMs);
         }
-        state = AddLosses(state).With(GrantEntries.WithoutRaises(disk.Entries, cluster.Entries));
+        state = AddLosses(state).With(GrantEntries.WithoutRaises(disk.Entries, cluster.Entries, foundedMs));
         var entries = state.Entries;
         // The cluster must delete the index entries that the disk has under these names.
         foreach (var (name, entry) in disk.Entries.All(EntryTag.FormerName))
@@ -92,15 +94,12 @@ internal sealed class ForeignDisk(ClusterState disk, NodeId self, string site, B
         return state.With(new NamedRegister(bucket, name, register));
     }
 
-    // The feed gets an id of this cluster, so no cursor of the other one is honoured.
-    private ClusterState AddFeed(ClusterState state, string bucket) => state.FeedOf(bucket) != default ? state
-        : FeedRules.Set(state, bucket, disk.FeedOf(bucket).RetentionMs, maxSkew: TimeSpan.Zero, nowMs: 0).State;
-
     // An index keeps its version, which is a time, because the keys of its entries on the disk contain that.
-    private ClusterState AddIndexes(ClusterState state, string bucket)
+    // So one that was declared since this cluster's founding could win over an operator's change, and is left out.
+    private ClusterState AddIndexes(ClusterState state, string bucket, long foundedMs)
     {
         if (!state.FeedOf(bucket).IsOn || !state.Links.Holds(site, bucket)) return state;
-        foreach (var index in IndexGeneration.DeclaredIn(disk, bucket))
+        foreach (var index in IndexGeneration.DeclaredIn(disk, bucket).Where(index => index.Register.Version < foundedMs))
         {
             if (IndexGeneration.Of(state, bucket, index.Name).Register == Register.Unset)
                 state = state.With(new NamedRegister(bucket, IndexGeneration.RegisterPrefix + index.Name, index.Register));

@@ -20,7 +20,7 @@ internal sealed class BucketTable(ImmutableSortedDictionary<string, BucketState>
 
     public ImmutableSortedDictionary<string, BucketMove> LastMoves => field ??= ViewOf(bucket => bucket.Move);
 
-    /// <summary>Every bucket that has or had a feed.</summary>
+    /// <summary>Every bucket whose feed was ever turned on or off.</summary>
     public (string Bucket, FeedSetting Feed)[] Feeds => field ??=
         [.. records.Where(record => record.Value.Feed != default).Select(record => (record.Key, record.Value.Feed))];
 

@@ -22,7 +22,7 @@ internal static class StaleReadRules
 
     public static bool AllowsStale(this ClusterState state, string bucket) => state.BucketTable[bucket].Stale.IsAllowed;
 
-    /// <summary>An operator has allowed stale reads of the bucket, now or earlier.</summary>
+    /// <summary>An operator has turned stale reads of the bucket on or off.</summary>
     public static bool HasStaleChoice(this ClusterState state, string bucket) => state.BucketTable[bucket].Stale != default;
 
     public static IEnumerable<string> StaleBuckets(this ClusterState state) =>
@@ -31,9 +31,11 @@ internal static class StaleReadRules
     /// <returns>The state after the change, and the reason why it is refused; null: it is accepted.</returns>
     public static (ClusterState State, string? Refused) Set(ClusterState state, string bucket, bool isAllowed)
     {
-        if (state.AllowsStale(bucket) == isAllowed) return (state, null);
+        var before = state.BucketTable[bucket].Stale;
+        var after = before.With(isAllowed);
+        if (after == before) return (state, null);
         var holders = state.BucketTable.Records.Keys.Where(state.HasStaleChoice);
         return BucketTable.WhyFull(bucket, holders, "a choice of stale reads") is { } full ? (state, full)
-            : (state.With(bucket, new BucketState(Stale: state.BucketTable[bucket].Stale.Switched())), null);
+            : (state.With(bucket, new BucketState(Stale: after)), null);
     }
 }

@@ -1,5 +1,6 @@
 using Dynamo.Core.Access;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Identity;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Losses;
@@ -10,13 +11,13 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Tests.Identity;
 
-/// <summary>The disk's cluster has made each of its changes later than the running cluster.</summary>
+/// <summary>The disk's cluster has made each of its changes later than the running cluster, unless a test says otherwise.</summary>
 public sealed class ForeignDiskTests
 {
     private const string Bucket = "shop", App = "token:app";
-    private const long HourMs = 3_600_000, Early = 1000, Late = 2000;
+    private const long HourMs = 3_600_000, BeforeFounding = 400, Founding = 500, Early = 1000, Late = 2000;
 
-    private static readonly ClusterState Cluster = Clusters.Of(7, "abc"), Disk = Clusters.Of(5, "abcd");
+    private static readonly ClusterState Cluster = Clusters.Of(Founding, "abc"), Disk = Clusters.Of(5, "abcd");
     private static readonly BucketOptions Defaults = BucketOptions.Default;
     private static readonly BucketPatch Patch = new(Bucket);
     private static readonly NodeId Self = new("a");
@@ -28,7 +29,7 @@ public sealed class ForeignDiskTests
     [Fact]
     public void A_disk_adds_the_settings_that_the_cluster_lacks()
     {
-        var joined = Join(Patched(Disk, Everything, Late), Cluster);
+        var joined = Join(Patched(Disk, Everything, BeforeFounding), Cluster);
 
         Assert.Equal(7, joined.OptionsOf(Bucket, Defaults).WarnSiblings);
         Assert.Equal([1, HourMs, 1, null], BucketOption.Registers.Select(option => option.Get(joined, Bucket)));
@@ -49,6 +50,61 @@ public sealed class ForeignDiskTests
         var joined = hearsLater ? Join(disk, Cluster).Merge(operated) : Join(disk, operated);
 
         Assert.Equal(operated.BucketTable[Bucket], joined.BucketTable[Bucket]);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void What_the_operator_has_turned_off_stays_off_even_if_it_was_never_on(bool hearsLater)
+    {
+        var off = Patch.With(BucketOption.AllowStale, 0).With(BucketOption.Protected, 0).With(BucketOption.Feed, 0);
+        var operated = Patched(Cluster, off, Early);
+        var disk = Patched(Disk, Everything, Late);
+
+        var joined = hearsLater ? Join(disk, Cluster).Merge(operated) : Join(disk, operated);
+
+        Assert.Equal([0, 0, 0, null], BucketOption.Registers.Select(option => option.Get(joined, Bucket)));
+    }
+
+    [Theory]
+    [InlineData(BeforeFounding)]
+    [InlineData(Late)]
+    public void A_feed_and_an_index_that_the_node_has_not_heard_of_win(long declaredMs)
+    {
+        var own = Patch.With(BucketOption.Feed, HourMs / 2).WithIndex("city", new IndexDeclaration("town").Encode());
+        var operated = Patched(Cluster, own, Early);
+
+        var joined = Join(Patched(Disk, Everything, declaredMs), Cluster).Merge(operated);
+
+        Assert.Equal(operated.BucketTable[Bucket].Feed, joined.BucketTable[Bucket].Feed);
+        Assert.Equal(IndexGeneration.DeclaredIn(operated), IndexGeneration.DeclaredIn(joined));
+    }
+
+    [Fact]
+    public void The_feed_of_a_disk_loses_to_that_of_a_site_which_is_linked_later()
+    {
+        var joined = Join(Patched(Disk, Everything, Late), Cluster);
+
+        var linked = FeedRules.Adopt(joined, [(Bucket, FeedSetting.Of(BeforeFounding, 2 * HourMs))]);
+
+        Assert.Equal(2 * HourMs, linked.FeedOf(Bucket).RetentionMs);
+    }
+
+    [Theory]
+    [InlineData(null, AccessRight.Write)]
+    [InlineData(AccessRight.Write, AccessRight.Read)]
+    public void A_revocation_that_the_node_has_not_heard_of_wins(AccessRight? heard, AccessRight theirs)
+    {
+        var cluster = heard is { } right ? Granted(Cluster, right, Early - 1) : Cluster;
+        var joined = Join(Granted(Disk, theirs, Late), cluster);
+        Assert.Equal(theirs, Assert.Single(GrantEntries.All(joined.Entries)).Right);
+
+        joined = joined.Merge(Granted(cluster, AccessRight.None, Early));
+
+        Assert.Equal(AccessRight.None, Assert.Single(GrantEntries.All(joined.Entries)).Right);
+
+        static ClusterState Granted(ClusterState state, AccessRight right, long version) =>
+            state.With(GrantEntries.With(TaggedEntries.Empty, new(App, right, Bucket), version));
     }
 
     [Theory]

@@ -98,6 +98,27 @@ public sealed class MarkedDiskTests
         }
     });
 
+    [Fact]
+    public void A_bucket_that_the_disk_makes_linearizable_keeps_its_keys_and_status_counts_their_siblings() => Run(stage =>
+    {
+        var (plain, raced) = (new DynamoKey("plain", "names"), new DynamoKey("raced", "names"));
+        stage.Cluster.Finish(stage.Admin.SetLinearizableAsync(stage.Contact, "names", isLinearizable: true, Timeout));
+        stage.Rebuild();
+        var client = stage.Cluster.Client("stopgap", resendsPuts: false);
+        foreach (var (index, key) in new[] { plain, raced, raced }.Index())
+            stage.Cluster.Finish(client.PutAsync(key, new byte[index + 1], DynamoContext.None));
+
+        stage.JoinOriginal();
+
+        Assert.Contains("1 keys of the linearizable bucket names have two winners", stage.Status, StringComparison.Ordinal);
+        Assert.Equal(2, stage.Cluster.Run(client.GetAsync(raced), Limit).Values.Count);
+        var read = stage.Cluster.Run(client.GetAsync(plain), Limit);
+        Assert.Single(read.Values);
+        Assert.False(stage.Cluster.Run(client.TryPutIfAbsentAsync(plain, new byte[1]), Limit).IsDone);
+        Assert.True(stage.Cluster.Run(client.TryPutIfUnchangedAsync(plain, new byte[1], read.Context), Limit).IsDone);
+        Assert.False(stage.Cluster.Run(client.TryPutIfUnchangedAsync(plain, new byte[1], read.Context), Limit).IsDone);
+    });
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
