@@ -155,6 +155,9 @@ public sealed class DynamoUnavailableException(string message) : DynamoException
     /// <summary>True when nobody answered within the time limit; false when an answer says that the cluster cannot serve now.</summary>
     public bool IsTimeout { get; init; }
 
+    /// <summary>A contact has completed a handshake just after the timeout.</summary>
+    internal bool IsContactUp { get; private set; }
+
     internal static DynamoUnavailableException IndexNotReady(string reason) =>
         new(reason) { Violation = new(reason, Code: FailureCodes.IndexNotReady) };
 
@@ -168,8 +171,11 @@ public sealed class DynamoUnavailableException(string message) : DynamoException
     internal static async Task<DynamoUnavailableException> NoAnswerAsync(IReadOnlyCollection<NodeAddress> contacts, TimeSpan timeout, DynamoTls? tls)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-        var reasons = await Task.WhenAll(contacts.Select(contact => OwnAddress.WhyNotAsync(contact.Host, contact.Port, tls?.Section, limit.Token))).ConfigureAwait(false);
-        var all = string.Join("; ", reasons.OfType<string>().Distinct());
-        return NoAnswer(contacts, timeout, all.Length > 0 ? $": {all}" : "");
+        var handshakes = contacts.Select(contact => OwnAddress.TryAsync(contact.Host, contact.Port, tls?.Section, limit.Token));
+        var results = await Task.WhenAll(handshakes).ConfigureAwait(false);
+        var reasons = string.Join("; ", results.Select(result => result.WhyNot).OfType<string>().Distinct());
+        var failure = NoAnswer(contacts, timeout, reasons.Length > 0 ? $": {reasons}" : "");
+        failure.IsContactUp = results.Any(result => result.Own is not null);
+        return failure;
     }
 }

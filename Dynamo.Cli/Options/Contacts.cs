@@ -42,6 +42,22 @@ internal static class Contacts
         }
     }
 
+    /// <summary>
+    /// Connects, and tries once more if that timed out although a contact is up. On a busy machine, a new process can
+    /// spend its whole timeout on compiling its own code.
+    /// </summary>
+    public static async Task<T> ReachAsync<T>(Func<Task<T>> connect)
+    {
+        try
+        {
+            return await connect();
+        }
+        catch (DynamoUnavailableException e) when (e.IsContactUp)
+        {
+            return await connect();
+        }
+    }
+
     /// <summary>Asks all contacts, and returns one of the cluster that they mean. Waiting nodes come last.</summary>
     /// <exception cref="DynamoUnavailableException">No contact answered.</exception>
     /// <exception cref="DynamoBadRequestException">The contacts belong to different clusters.</exception>

@@ -1,3 +1,4 @@
+using Dynamo.Cli.Options;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 
@@ -18,9 +19,11 @@ internal static class Connections
     /// <inheritdoc cref="DynamoClient.ConnectAsync(DynamoClientOptions, CancellationToken)"/>
     public static async Task<DynamoClient> ClientAsync(DynamoClientOptions options, CancellationToken cancellation)
     {
-        if (!AreKept) return await DynamoClient.ConnectAsync(options, cancellation);
+        if (!AreKept) return await ConnectAsync();
         var name = $"{string.Join(' ', options.Contacts)} {options.Hostname} {options.Timeout} {options.ResendsPuts}";
-        return Clients.TryGetValue(name, out var known) ? known : Clients[name] = await DynamoClient.ConnectAsync(options, cancellation);
+        return Clients.TryGetValue(name, out var known) ? known : Clients[name] = await ConnectAsync();
+
+        Task<DynamoClient> ConnectAsync() => Contacts.ReachAsync(() => DynamoClient.ConnectAsync(options, cancellation));
     }
 
     public static DynamoAdmin Admin(DynamoClientOptions options)

@@ -21,11 +21,9 @@ internal static class OwnAddress
     public static async Task<(string Host, int Port)?> AskAsync(string host, int port, Config? ssl, CancellationToken cancellation) =>
         (await TryAsync(host, port, ssl, cancellation)).Own;
 
-    /// <summary>The reason why nobody answers there, for a user who waits; null: somebody does, or nobody says why.</summary>
+    /// <returns>The address, or the reason why nobody answers there. Neither: nobody says why.</returns>
     /// <inheritdoc cref="AskAsync(string, int, Config?, CancellationToken)"/>
-    public static async Task<string?> WhyNotAsync(string host, int port, Config? ssl, CancellationToken cancellation) => (await TryAsync(host, port, ssl, cancellation)).WhyNot;
-
-    private static async Task<((string Host, int Port)? Own, string? WhyNot)> TryAsync(string host, int port, Config? ssl, CancellationToken cancellation)
+    public static async Task<((string Host, int Port)? Own, string? WhyNot)> TryAsync(string host, int port, Config? ssl, CancellationToken cancellation)
     {
         var tls = ssl is null ? null : TlsSettings.From(ssl, NoLogger.Instance);
         using var client = new TcpClient { NoDelay = true };

@@ -11,7 +11,6 @@ namespace Dynamo.Cluster.Tests;
 public sealed class WaitingNodeTests : IDisposable
 {
     private const string Timeout = "3s";
-    private const int MaxAttempts = 5;
 
     // Each request waits its whole timeout for a cluster. More at once would exceed the first window of the node's client.
     private static readonly ParallelOptions Several = new() { MaxDegreeOfParallelism = 2 };
@@ -89,11 +88,7 @@ public sealed class WaitingNodeTests : IDisposable
             _ => word,
         });
         string[] arguments = [.. words, "--contact", $"{Node.Address}", "--timeout", Timeout];
-        var run = () => arguments[0] == "watch" ? FirstWarningAsync(arguments) : _dynamo.RunAsync(arguments);
-        var outcome = await run();
-        // On a busy machine, a new process may not even connect within the timeout.
-        for (var attempt = 1; attempt < MaxAttempts && outcome.Errors.Contains("no node answered", StringComparison.Ordinal); attempt++)
-            outcome = await run();
+        var outcome = await (arguments[0] == "watch" ? FirstWarningAsync(arguments) : _dynamo.RunAsync(arguments));
         var isRefusal = Refusal.All((outcome.Output + outcome.Errors).Contains) && (outcome.Status == 3 || arguments is ["watch", ..] or ["admin", "status", ..]);
         if (IsOwn(line) ? outcome.Status != 0 : !isRefusal) _wrong.Enqueue($"{line}: {outcome}");
     }
