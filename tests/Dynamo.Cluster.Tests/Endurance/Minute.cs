@@ -66,7 +66,7 @@ internal sealed class Minute : IDisposable
             }
             await load.CheckAsync();
             _logbook.Note("the deletes begin");
-            string[] buckets = [.. _history.Buckets.Keys, IndexUser.Bucket, .. Tenant.Buckets];
+            string[] buckets = [.. _history.Buckets.Keys, IndexUser.Bucket, Series.Bucket, .. Tenant.Buckets];
             await Cleaner.DeleteAllAsync(_cluster.Client, buckets, number, _logbook);
             _logbook.Note("the minute ends");
         });

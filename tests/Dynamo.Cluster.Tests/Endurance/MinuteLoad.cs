@@ -63,6 +63,7 @@ internal sealed class MinuteLoad
         await _mirror.SetUpAsync();
         await RepeatAsync("the tenant's set-up", _tenant.SetUpAsync);
         var settings = new SettingsOperator(_slowWorkload, commands, _logbook, new Random());
+        var series = new Series(_cluster.Client, commands, _logbook, _minute);
         Task[] callers =
         [
             .. Enumerable.Range(0, Workers).Select(i =>
@@ -73,6 +74,7 @@ internal sealed class MinuteLoad
             _logbook.TryAsync("the mirror", _mirror.RunAsync),
             _logbook.TryAsync("the index user", _indexUser.RunAsync),
             _logbook.TryAsync("the tenant", _tenant.RunAsync),
+            _logbook.TryAsync("the series", () => series.RunAsync(_workload, sums: _minute > Schedule.UpgradeMinute)),
             _logbook.TryAsync("the stock", () => stock.RewriteAsync(_workload, _logbook)),
         ];
         try

@@ -7,6 +7,7 @@ internal enum ClusterEvent { Upgrade, Kill, Pause, Partition, Restart, Join, Lea
 internal sealed record Schedule(int Minutes)
 {
     public const int Founders = 5;
+    public const int UpgradeMinute = 1;
 
     /// <summary>The first founders never restart after the upgrade, so that a leak has the whole run to show.</summary>
     public const int WatchedNodes = 2;
@@ -27,7 +28,7 @@ internal sealed record Schedule(int Minutes)
     /// <returns>Null: the minute is calm.</returns>
     public ClusterEvent? EventOf(int minute)
     {
-        if (minute == 1) return ClusterEvent.Upgrade;
+        if (minute == UpgradeMinute) return ClusterEvent.Upgrade;
         if ((minute - 1) % Interval != 0) return null;
         return Cycle[(EventsUpTo(minute) - 1) % Cycle.Length];
     }
