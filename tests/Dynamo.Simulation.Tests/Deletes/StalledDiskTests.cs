@@ -26,6 +26,7 @@ public sealed class StalledDiskTests
     }
 
     [Theory]
+    [Trait("Level", "Soak")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

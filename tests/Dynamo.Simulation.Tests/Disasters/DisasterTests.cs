@@ -11,6 +11,7 @@ public sealed class DisasterTests
     private static readonly TimeSpan Limit = DisasterSite.Limit;
 
     [Theory]
+    [Trait("Level", "Soak")]
     [InlineData(2)]
     [InlineData(4)]
     public void Volumes_that_come_back_one_by_one_need_no_restore(int detached) => Run(nodes: 4, (site, admin) =>

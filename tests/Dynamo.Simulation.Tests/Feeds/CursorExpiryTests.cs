@@ -91,6 +91,7 @@ public sealed class CursorExpiryTests
     });
 
     [Theory]
+    [Trait("Level", "Soak")]
     [InlineData(0, "the feed was turned on again")]
     [InlineData(3600, "the cluster was rebuilt, or recovered from copies")]
     public void A_recovery_expires_the_cursors_of_a_feed_that_was_set_after_the_copies(int copied, string cause) => Run(
@@ -108,6 +109,7 @@ public sealed class CursorExpiryTests
         retention: copied);
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_recovered_site_takes_the_setting_of_its_linked_site_and_expires_no_cursor_there() => Links.TwoSites.Run(s =>
     {
         s.Link();
@@ -129,6 +131,7 @@ public sealed class CursorExpiryTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_first_feed_that_is_turned_on_here_and_adopted_from_a_linked_site_keeps_its_cursors() => Links.TwoSites.Run(s =>
     {
         s.Link();
@@ -160,6 +163,7 @@ public sealed class CursorExpiryTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_link_keeps_the_cursors_and_either_site_can_still_change_the_setting() => Links.TwoSites.Run(s =>
     {
         foreach (var site in new[] { s.East, s.West })

@@ -57,6 +57,7 @@ public sealed class FeedTests
         retention: 0);
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_prefix_selects_keys_and_items_and_binds_the_cursor() => Run(s =>
     {
         s.Put(["a1", "b1"]);
@@ -123,6 +124,7 @@ public sealed class FeedTests
     });
 
     [Theory]
+    [Trait("Level", "Soak")]
     [InlineData(3, 1, 0, false)]
     [InlineData(3, 1, 1, true)]
     [InlineData(3, 2, 0, true)]
@@ -146,6 +148,7 @@ public sealed class FeedTests
         nodes);
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void Every_primary_retains_a_tombstone_by_its_own_running_time_across_restarts() => Run(
         s =>
         {
@@ -196,6 +199,7 @@ public sealed class FeedTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void Linked_sites_share_a_feed_and_its_events_but_not_its_cursors() => Links.TwoSites.Run(s =>
     {
         s.East.Put("k");

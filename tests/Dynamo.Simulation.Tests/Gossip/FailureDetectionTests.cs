@@ -121,6 +121,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
 
     /// <summary>One link is cut: its two ends cannot reach each other, and nobody is suspected.</summary>
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_node_that_only_one_other_cannot_reach_is_not_suspected()
     {
         OwnThread.ForEachSeed(Simulation.FewSeeds(5), seed =>

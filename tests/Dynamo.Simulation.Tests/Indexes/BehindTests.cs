@@ -103,6 +103,7 @@ public sealed class BehindTests
 
     // The cursor of an idle index is saved every 15 seconds, and a restart may keep that save from advancing it.
     [Theory]
+    [Trait("Level", "Soak")]
     [InlineData(4)]
     [InlineData(5)]
     public void A_rolling_restart_does_not_leave_an_idle_index_behind(int secondsUp) => Run(s =>

@@ -15,6 +15,7 @@ public sealed class LinkedIndexTests
     private const string Name = IndexStage.Name;
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void Entries_cross_no_link_and_are_in_no_listing_of_buckets() => TwoSites.Run(s =>
     {
         Declare(s);

@@ -49,6 +49,7 @@ public sealed class RareCourseTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void The_recovery_point_does_not_pass_a_write_that_the_other_site_has_refused() => TwoSites.Run(s =>
     {
         s.Link();
@@ -125,6 +126,7 @@ public sealed class RareCourseTests
         nodes: 4, settings: "dynamo.transfers.drop-delay = 1s\n");
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_node_leaves_only_once_its_hints_are_delivered() => Run(
         s =>
         {

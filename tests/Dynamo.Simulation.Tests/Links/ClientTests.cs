@@ -80,6 +80,7 @@ public sealed class ClientTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_steady_writer_returns_only_to_a_site_that_has_all_its_writes() => TwoSites.Run(s =>
     {
         var client = FailedOver(s);
@@ -112,6 +113,7 @@ public sealed class ClientTests
     }, west: "dynamo.links.rate = 16KiB");
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void An_idle_client_leaves_a_site_while_a_partition_has_no_primary() => TwoSites.Run(s =>
     {
         s.East.Fill(20);
@@ -145,6 +147,7 @@ public sealed class ClientTests
     });
 
     [Theory]
+    [Trait("Level", "Soak")]
     [InlineData(null, "east west")]
     [InlineData(3, "east")]
     public void A_missed_quorum_counts_against_a_site_unless_the_request_set_it(int? w, string sites) => TwoSites.Run(s =>

@@ -150,6 +150,7 @@ public sealed class LinkingTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_comparison_that_skips_a_damaged_block_sends_the_other_keys_and_proves_nothing() => TwoSites.Run(s =>
     {
         s.East.Fill(400);

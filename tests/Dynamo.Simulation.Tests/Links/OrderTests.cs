@@ -26,6 +26,7 @@ public sealed class OrderTests
     });
 
     [Theory]
+    [Trait("Level", "Soak")]
     [InlineData("east")]
     [InlineData("west")]
     public void A_link_succeeds_only_once_it_survives_a_lost_disk(string name) => TwoSites.Run(s =>
@@ -91,6 +92,7 @@ public sealed class OrderTests
 
     // With the short timeout the invitation gets no response, and heartbeats finish the link.
     [Theory]
+    [Trait("Level", "Soak")]
     [InlineData("10s", "have not: west-n3")]
     [InlineData("2s", "west did not confirm")]
     public void A_link_that_misses_a_node_says_so_and_status_names_the_stray_keys(string timeout, string reason) => TwoSites.Run(s =>
@@ -130,6 +132,7 @@ public sealed class OrderTests
         });
 
     [Theory]
+    [Trait("Level", "Soak")]
     [InlineData("east")]
     [InlineData("west")]
     public void A_link_succeeds_only_once_every_member_has_saved_it(string name) => TwoSites.Run(s =>

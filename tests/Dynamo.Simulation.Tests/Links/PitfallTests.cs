@@ -140,6 +140,7 @@ public sealed class PitfallTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_cut_blocks_no_join_and_an_unlink_ends_under_load() => TwoSites.Run(s =>
     {
         s.Link();

@@ -53,6 +53,7 @@ public sealed class PageTests
     });
 
     [Theory]
+    [Trait("Level", "Soak")]
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
