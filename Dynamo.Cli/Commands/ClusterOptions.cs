@@ -43,15 +43,12 @@ internal sealed class ClusterOptions
 
     /// <summary>Finds a contact that answers, and returns it with its view of the cluster.</summary>
     /// <exception cref="DynamoUnavailableException">No contact answered.</exception>
-    public Task<(NodeAddress Contact, ClusterInfo Cluster)> FindAsync(
+    public async Task<(NodeAddress Contact, ClusterInfo Cluster)> FindAsync(
         ParseResult parsed, DynamoAdmin admin, CancellationToken cancellation, TimeSpan? attempt = null)
     {
         var timeout = Timeout(parsed);
         if (attempt < timeout) timeout = attempt.Value;
-        return Contacts.ReachAsync(async () =>
-        {
-            var contacts = await ContactsAsync(parsed, cancellation);
-            return await Contacts.FindAsync(contacts, admin, timeout, cancellation);
-        });
+        var given = await ContactsAsync(parsed, cancellation);
+        return await Contacts.ReachAsync(given, contacts => Contacts.FindAsync(contacts, admin, timeout, cancellation), cancellation);
     }
 }

@@ -44,17 +44,18 @@ internal static class Contacts
 
     /// <summary>
     /// Connects, and tries once more if that timed out although a contact is up. On a busy machine, a new process can
-    /// spend its whole timeout on compiling its own code.
+    /// spend its whole timeout on compiling its own code, and also miss the contacts' own addresses.
     /// </summary>
-    public static async Task<T> ReachAsync<T>(Func<Task<T>> connect)
+    public static async Task<T> ReachAsync<T>(
+        IReadOnlyList<NodeAddress> contacts, Func<IReadOnlyList<NodeAddress>, Task<T>> connect, CancellationToken cancellation)
     {
         try
         {
-            return await connect();
+            return await connect(contacts);
         }
         catch (DynamoUnavailableException e) when (e.IsContactUp)
         {
-            return await connect();
+            return await connect(await OwnAddressesAsync(contacts, cancellation));
         }
     }
 

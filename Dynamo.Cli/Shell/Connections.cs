@@ -23,7 +23,8 @@ internal static class Connections
         var name = $"{string.Join(' ', options.Contacts)} {options.Hostname} {options.Timeout} {options.ResendsPuts}";
         return Clients.TryGetValue(name, out var known) ? known : Clients[name] = await ConnectAsync();
 
-        Task<DynamoClient> ConnectAsync() => Contacts.ReachAsync(() => DynamoClient.ConnectAsync(options, cancellation));
+        Task<DynamoClient> ConnectAsync() => Contacts.ReachAsync(
+            options.Contacts, contacts => DynamoClient.ConnectAsync(options with { Contacts = [.. contacts] }, cancellation), cancellation);
     }
 
     public static DynamoAdmin Admin(DynamoClientOptions options)

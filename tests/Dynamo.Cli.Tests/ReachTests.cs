@@ -25,11 +25,13 @@ public sealed class ReachTests
     private static async Task<int> CountAttemptsAsync(IReadOnlyList<NodeAddress> contacts)
     {
         var attempts = 0;
-        await Assert.ThrowsAsync<DynamoUnavailableException>(() => Contacts.ReachAsync<int>(async () =>
+        await Assert.ThrowsAsync<DynamoUnavailableException>(() => Contacts.ReachAsync(contacts, TimeOutAsync, default));
+        return attempts;
+
+        async Task<int> TimeOutAsync(IReadOnlyList<NodeAddress> tried)
         {
             attempts++;
-            throw await DynamoUnavailableException.NoAnswerAsync([.. contacts], Timeout, tls: null);
-        }));
-        return attempts;
+            throw await DynamoUnavailableException.NoAnswerAsync([.. tried], Timeout, tls: null);
+        }
     }
 }
