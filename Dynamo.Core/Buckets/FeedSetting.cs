@@ -10,6 +10,12 @@ internal readonly record struct FeedSetting(long Id, long RetentionMs)
 {
     private const int RenewalBits = 20;
 
+    /// <summary>
+    /// Turned off without ever having been on, so a marked disk adds no feed. It has no generation, and thus loses to
+    /// every feed, also to that of a linked site.
+    /// </summary>
+    public static FeedSetting KeptOff => new(Id: 1, RetentionMs: 0);
+
     public bool IsOn => RetentionMs > 0;
 
     public long Generation => Id >> RenewalBits;

@@ -32,15 +32,15 @@ internal static class FeedRules
     {
         if (StorageKey.WhyNotBucket(bucket) is { } reason) return (state, reason);
         var feed = state.FeedOf(bucket);
-        // A first "off" is recorded too, so that a restore or a marked disk leaves it alone.
         if (feed != default && retentionMs == feed.RetentionMs) return (state, null);
         if (WhyNot(state, feed, retentionMs, maxSkew) is { } bad) return (state, $"bucket {bucket}: {bad}");
+        if (feed == default && retentionMs == 0) return (state.With(bucket, FeedSetting.KeptOff), null);
         if (KeepsCursors(feed, retentionMs)) return (state.With(bucket, feed with { RetentionMs = retentionMs }), null);
         var generation = Math.Max(SharedOf(state, bucket).Generation + 1, nowMs);
         return (Replace(state, bucket, FeedSetting.Of(generation, retentionMs)), null);
     }
 
-    /// <summary>Gives a bucket that has no setting the feed of another cluster's disk, which loses to every command.</summary>
+    /// <summary>Gives a bucket that has no setting the feed of another cluster's disk, which loses to an operator's feed.</summary>
     public static ClusterState AddFromDisk(ClusterState state, string bucket, FeedSetting theirs)
     {
         var own = state.FeedOf(bucket);
@@ -161,7 +161,7 @@ internal static class FeedRules
         var next = shared;
         var bootstrap = BootstrapOf(state);
         // A bucket's first feed is named after the cluster's bootstrap, so that concurrent commands and adoptions agree.
-        if (own.Id == 0 && shared.IsOn && bootstrap > 0)
+        if (own.Generation == 0 && shared.IsOn && bootstrap > 0)
         {
             next = FeedSetting.Of(bootstrap, shared.RetentionMs);
             state = Note(state, EntryTag.FeedAdopted, bucket, shared);

@@ -52,18 +52,25 @@ public sealed class ForeignDiskTests
         Assert.Equal(operated.BucketTable[Bucket], joined.BucketTable[Bucket]);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void What_the_operator_has_turned_off_stays_off_even_if_it_was_never_on(bool hearsLater)
+    [Fact]
+    public void What_the_operator_has_turned_off_stays_off_even_if_it_was_never_on()
     {
         var off = Patch.With(BucketOption.AllowStale, 0).With(BucketOption.Protected, 0).With(BucketOption.Feed, 0);
-        var operated = Patched(Cluster, off, Early);
-        var disk = Patched(Disk, Everything, Late);
 
-        var joined = hearsLater ? Join(disk, Cluster).Merge(operated) : Join(disk, operated);
+        var joined = Join(Patched(Disk, Everything, Late), Patched(Cluster, off, Early));
 
         Assert.Equal([0, 0, 0, null], BucketOption.Registers.Select(option => option.Get(joined, Bucket)));
+    }
+
+    [Fact]
+    public void Turning_off_a_feed_that_was_never_on_leaves_that_of_a_site_which_is_linked_later()
+    {
+        var west = Patched(Cluster, Patch.With(BucketOption.Feed, 0), Late);
+        var east = Patched(Disk, Patch.With(BucketOption.Feed, HourMs), Early);
+        var (ofWest, ofEast) = (FeedRules.SharedWith(west, "west", "east"), FeedRules.SharedWith(east, "east", "west"));
+
+        Assert.Equal(east.FeedOf(Bucket), FeedRules.Adopt(east, ofWest).FeedOf(Bucket));
+        Assert.Equal(HourMs, FeedRules.Adopt(west, ofEast).FeedOf(Bucket).RetentionMs);
     }
 
     [Theory]
