@@ -23,7 +23,8 @@ internal static class OwnAddress
 
     /// <returns>The address, or the reason why nobody answers there. Neither: nobody says why.</returns>
     /// <inheritdoc cref="AskAsync(string, int, Config?, CancellationToken)"/>
-    public static async Task<((string Host, int Port)? Own, string? WhyNot)> TryAsync(string host, int port, Config? ssl, CancellationToken cancellation)
+    public static async Task<((string Host, int Port)? Own, string? WhyNot)> TryAsync(
+        string host, int port, Config? ssl, CancellationToken cancellation)
     {
         var tls = ssl is null ? null : TlsSettings.From(ssl, NoLogger.Instance);
         using var client = new TcpClient { NoDelay = true };
